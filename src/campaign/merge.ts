@@ -21,7 +21,7 @@ import {
   worstOutcome,
 } from '../core/index.ts';
 import { describeLimit, groupBy, plural, quote, RunList, type RunsBeyond } from '../report/index.ts';
-import { summarize } from '../run/index.ts';
+import { summarize, withCurrentNextSteps } from '../run/index.ts';
 import { runFiles, type StoredCampaign } from '../store/index.ts';
 import { type ChosenCampaigns, keyOf, nameShards, rangesOf } from './choose-campaigns.ts';
 import { type CheckedRun, checkCampaign, describeOpenGoals, Gate, type GatedOutcome } from './gate/index.ts';
@@ -62,7 +62,7 @@ export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampa
       if (recorded.dir !== undefined) seen.add(recorded.dir);
       const { run, disagreement } = compareWithVerdict(recorded, lineage[0]?.record.kind === 'sim' ? comparedOfSeeds : compared);
       if (disagreement !== undefined) reasons.push(disagreement);
-      const checked = gate.add(run);
+      const checked = gate.add(withCurrentNextSteps(run));
       runs.add(checked.run);
       if (lineage[0]?.record.kind === 'run') outcomes.add(checked.outcome);
       else addToTally(tally, checked);

@@ -64,6 +64,7 @@ export interface PlannedRun {
   readonly expansion: Expansion;
   /** The one command that repeats the run, given its folder. */
   readonly reproduce: (dir: string | undefined) => string;
+  readonly scenarioBase?: LocalRunOptions['scenarioBase'];
 }
 
 /** A run among those of its campaign. */
@@ -216,14 +217,15 @@ class RunCampaign extends Campaign {
   /** Rejects if the run could not begin. */
   async #attempt(slot: Slot): Promise<RunVerdict> {
     const { root, stopOnViolation, keepsLatest, keepRunning, observer, signal, environment, jobs, gated = [] } = this.#options;
-    const { expansion, reproduce, position, remark } = slot;
+    const { expansion, reproduce, scenarioBase, position, remark } = slot;
     const { plan } = expansion;
     const askGate = this.gate.judgeAlone.bind(this.gate);
     if (!worldNamed(plan.world).realProcesses) {
       observer.started?.(position, undefined);
-      return await inNewTask(expansion.system, () => simulateRun({ expansion, root, reproduce, askGate, warn: printWarning }).verdict);
+      const options = { expansion, root, reproduce, scenarioBase, askGate, warn: printWarning };
+      return await inNewTask(expansion.system, () => simulateRun(options).verdict);
     }
-    const common = { root, stopOnViolation, ...defined({ environment, keepsLatest, remark }) };
+    const common = { root, stopOnViolation, ...defined({ environment, keepsLatest, remark, scenarioBase }) };
     const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
     const running = (interrupt: (why: string) => void, progress?: () => RunProgress): void => {
       slot.interrupt = interrupt;

@@ -9,7 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { FaultlineError, type Finding, type GatedEntry, packageUrl, type RunVerdict } from '../core/index.ts';
 import { type LocalRunOptions, spawnController } from '../run/index.ts';
 
-export interface WorkerJob extends Pick<LocalRunOptions, 'plan' | 'root' | 'stopOnViolation' | 'keepsLatest' | 'environment' | 'remark'> {
+export interface WorkerJob
+  extends Pick<LocalRunOptions, 'plan' | 'root' | 'stopOnViolation' | 'keepsLatest' | 'environment' | 'remark' | 'scenarioBase'> {
   /** What the suite requires of the plan's entry. */
   readonly gated: readonly GatedEntry[];
 }

@@ -33,7 +33,9 @@ export interface RunSummary {
   readonly onlyScenario?: ScenarioSelection;
   /** The command that repeats the run. */
   readonly reproduce: string;
-  /** For people; may have several lines. */
+  /** For a violation. Absent in runs of earlier releases. */
+  readonly nextSteps?: NextSteps;
+  /** For people: a line for each remark. */
   readonly note?: string;
   /** The name of its plan, which is that of the suite's entry. */
   readonly plan?: string;
@@ -77,6 +79,16 @@ export interface RunSummary {
   readonly failedNodes?: readonly FailedNode[];
   /** Of `faultline crash`, whose search counts as one run. */
   readonly crash?: CrashResult;
+}
+
+/** The commands that narrow a violation down. They are run in the folder in which the run was started. */
+export interface NextSteps {
+  /** Runs each scenario of the first finding alone. Absent if the finding has no scenario, or if the run had only one. */
+  readonly scenario?: string;
+  /** Absent if the run has no folder, or is shrunk already. */
+  readonly shrink?: string;
+  /** The run's folder, as these commands name it. */
+  readonly dir?: string;
 }
 
 /** `verdict.json`: the summary, and everything else that the report shows besides history and trace. */

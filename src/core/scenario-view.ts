@@ -36,6 +36,8 @@ export interface FullScenarioView extends ScenarioView {
   readonly clusters: readonly ServiceView[];
   /** Whether each service says in `whoServes` which of its nodes it needs. */
   readonly promisesService: boolean;
+  /** Whether acknowledged writes survive if all nodes stop at once. Undefined if the user's module does not say. */
+  readonly isDurable: boolean | undefined;
   /** The nodes without each of which the system promises to serve. */
   readonly spareNodes: readonly NodeId[];
   /** The faults that the user has named, or the defaults of the system. */

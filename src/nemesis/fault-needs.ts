@@ -216,7 +216,7 @@ function unmetByKind(
     return { path: ['kind'], expected: 'a fault that needs no leader', got: `"${kind}"`, why };
   }
   if (durable === true || acts?.on !== 'processes' || acts.how !== 'power-cut') return undefined;
-  const why = `the nodes of "${system}" do not note which data is synced, so it is not known what a power cut would remove. ${durable}; or its module would have to set \`notesDurable: true\`, and its nodes to use src/runtime, which writes these notes`;
+  const why = `power cuts of "${system}" need --world namespaces or root: ${durable}`;
   return { path: ['kind'], expected: 'kill', got: `"${kind}"`, why };
 }
 

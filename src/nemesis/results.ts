@@ -11,9 +11,10 @@ import {
 } from '../core/index.ts';
 import { kindsWithGoals } from './allowed-faults.ts';
 import { longerOutageGoals } from './profiles/depths.ts';
+import type { RunView } from './run-view.ts';
 import type { ScenarioRunner } from './runner.ts';
 import { describeMiss, rankOf, type ScenarioCase, type Standing } from './scenario-case.ts';
-import { groupGoals, NO_FAILOVER, unselectedResults } from './selection.ts';
+import { groupGoals, unselectedResults, whyNoFailover } from './selection.ts';
 
 export interface ScenarioVerdict {
   readonly goals: readonly Goal[];
@@ -27,7 +28,7 @@ type CaseStanding = Standing & { readonly of: ScenarioCase };
 export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const { run } = runner;
   const { aims } = run.plan;
-  const standings = runner.cases.flatMap((each) => finalStandings(each).map((standing) => ({ ...standing, of: each })));
+  const standings = runner.cases.flatMap((each) => finalStandings(each, run).map((standing) => ({ ...standing, of: each })));
   const remarks = [...runner.remarks, ...scheduleRemarks(runner)];
   if (aims?.only !== undefined) {
     const bestFirst = standings.toSorted((a, b) => rankOf(b) - rankOf(a));
@@ -62,12 +63,12 @@ function byKind(standings: readonly CaseStanding[], { run }: ScenarioRunner): Ca
 }
 
 /** A scenario of ours that has no place is left out, unless the user has selected it. */
-function finalStandings(own: ScenarioCase): Standing[] {
+function finalStandings(own: ScenarioCase, run: RunView): Standing[] {
   const { registration, view } = own;
   try {
     const standings = own.standings();
     if (standings.length > 0 || (registration !== undefined && !view.isAlone)) return standings;
-    return [own.standingWithoutPlace(registration?.group === 'failover' ? NO_FAILOVER : undefined)];
+    return [own.standingWithoutPlace(registration?.group === 'failover' ? whyNoFailover(run) : undefined)];
   } catch (error) {
     if (registration !== undefined) throw error;
     return [own.standingWithoutPlace({ lack: messageOf(error), advice: 'Correct the scenario' })];

@@ -9,6 +9,8 @@ export interface RunView {
   readonly counts: { readonly okDuringFaults: number };
   /** The names of the services that promise to replace their leader. */
   readonly clusters: readonly string[];
+  /** As in `FullScenarioView`. */
+  readonly isDurable?: boolean | undefined;
   /** The time since the load began. It stops when the load ends. */
   elapsedMs(): Ms;
   /** The services that keep running. Each call returns the same objects. */

@@ -58,6 +58,10 @@ export class ScenarioRunner {
   endMs: Ms;
   /** The time that the checks around scenarios have taken. */
   checkingMs: Ms = 0;
+  /** The name of the scenario that runs now, or whose checks do. */
+  playing: string | undefined;
+  /** Whether the scenarios within the time limit are over, and only goals keep the run going. */
+  isInOvertime = false;
   /** Plans of earlier releases, and those without scenarios, have no checks after a scenario. */
   readonly #isChecked: boolean;
   readonly #faultsMax: number;
@@ -106,12 +110,14 @@ export class ScenarioRunner {
 
     const attempt: Attempt = { places: options.sharedBy ?? [nameOfPlace(place)], fromMs: this.#nowMs() };
     own.attempts.push(attempt);
+    this.playing = scenario.name;
     if (options.prelude !== undefined) yield* asScenario(scenario.name, options.prelude);
     const call = new ScenarioCall(own, (name) => this.replicasOf(name));
     attempt.result = yield* asScenario(scenario.name, call.run(place));
     yield* heal();
     const serves = options.overlapsNext === true || (yield* this.#recover(attempt.result));
     attempt.toMs = this.#nowMs();
+    this.playing = undefined;
     // A mistake in a module's `goal` must break the run while there still is one.
     if (own.registration === undefined) own.standings();
     return serves;

@@ -13,7 +13,7 @@ import {
   type ScenarioState,
   testOfScenarios,
 } from '../core/index.ts';
-import { ADVICE_IF_NOT_DURABLE, type Registration } from '../scenarios/index.ts';
+import { adviceForTotalOutage, type Registration } from '../scenarios/index.ts';
 import type { Replicas } from './replicas.ts';
 import type { RunView } from './run-view.ts';
 import type { CallResult, ScenarioChecks } from './scenario-call.ts';
@@ -145,7 +145,7 @@ export class ScenarioCase {
     const [first] = missing;
     if (first === undefined) return undefined;
     const lack = `it uses ${missing.join(', ')}, which this run does not generate`;
-    if (first === 'kill-all') return { lack, advice: ADVICE_IF_NOT_DURABLE };
+    if (first === 'kill-all') return { lack, advice: adviceForTotalOutage(this.view) };
     if (!this.view.tolerates(first)) return { lack, advice: `If the system survives it, let \`tolerates\` allow \`${first}\`` };
     return { lack, advice: `Add ${first} to the faults` };
   }

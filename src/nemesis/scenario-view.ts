@@ -53,6 +53,7 @@ export function createScenarioView(run: RunView): FullScenarioView {
       return spareNodes(plan, system);
     },
     promisesService: declaresWhoServes(system),
+    isDurable: run.isDurable,
     chosenFaults: chosenFaults(run),
     usualDurationMs: aims?.durationMs ?? 0,
     outagesMs: aims?.outagesMs ?? outagesWithin(0, false),

@@ -1,5 +1,5 @@
 /** Which scenarios a plan selects, and what a pass says about the others. */
-import { declaresWhoServes, type Goal, goal, type Plan, type ScenarioResult } from '../core/index.ts';
+import { declaresWhoServes, type Goal, goal, type Plan, type ScenarioResult, servicesOf } from '../core/index.ts';
 import { type Registration, registry, type ScenarioGroup } from '../scenarios/index.ts';
 import type { RunView } from './run-view.ts';
 
@@ -12,10 +12,17 @@ export interface Obstacle {
 /** With fewer nodes, no majority is left when the leader fails. */
 export const FAILOVER_NODES_MIN = 3;
 
-export const NO_FAILOVER: Obstacle = {
+const NO_FAILOVER: Obstacle = {
   lack: 'the system does not promise to replace its leader, or gets no writes',
   advice: 'If a majority of three or more nodes serves alone, declare `whoServes: majority`',
 };
+
+/** Why no service of the run gets a failover scenario. */
+export function whyNoFailover({ plan }: RunView): Obstacle {
+  if (servicesOf(plan.system).some(({ nodes }) => nodes.length >= FAILOVER_NODES_MIN)) return NO_FAILOVER;
+  if (plan.system.services === undefined) return { lack: 'the cluster has fewer than three nodes', advice: 'Use --nodes 3 or more' };
+  return { lack: 'no service has three or more nodes', advice: 'If a service is replicated, give it `replicas: 3` or more' };
+}
 
 const ADVICE_FOR_GROUP =
   'For the scenarios, use the default faults and time limit, `nemesis: { scenarios: true }` in a suite, or --scenario all';

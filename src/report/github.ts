@@ -5,6 +5,7 @@ import { renderMarkdown } from './markdown.ts';
 import {
   brief,
   type CampaignDocument,
+  commandLines,
   describeCampaign,
   describeLimit,
   explainRun,
@@ -32,6 +33,8 @@ interface Annotation {
   readonly level: Level;
   readonly title: string;
   readonly message: string;
+  /** They end the message, and are the last to be cut. */
+  readonly commands?: readonly string[];
 }
 
 /**
@@ -49,13 +52,15 @@ export function renderAnnotations(document: CampaignDocument): string {
     message: [
       describeCampaign(document),
       ...reasons.slice(isReasonDescribed ? 1 : 0),
-      ...(describedRun === undefined ? [] : [...failedNodeLines(describedRun, LOG_LINES_MAX), `again: ${describedRun.reproduce}`]),
+      ...(describedRun === undefined ? [] : failedNodeLines(describedRun, LOG_LINES_MAX)),
     ].join('\n'),
+    commands: describedRun === undefined ? [] : commandLines(describedRun),
   };
   const groups =
     exitCode === 0 ? [] : groupRuns(document).filter(({ runs: same }) => describedRun === undefined || !same.includes(describedRun));
-  // If runs broke, nothing could be measured; the annotations of these runs explain why.
-  const limits = gate.filter((result) => result !== describedLimit && !(outcome === 'broken' && result.state === 'unmeasured'));
+  // If runs broke or were stopped at a violation, nothing could be measured; the annotations of these runs explain why.
+  const isCutShort = outcome === 'broken' || summary.violated === 'property';
+  const limits = gate.filter((result) => result !== describedLimit && !(isCutShort && result.state === 'unmeasured'));
   const others = [...limits.flatMap(ofLimit), ...groups.flatMap(ofGroup)];
   const shown = (['error', 'warning', 'notice'] as const).flatMap((level) => {
     const room = SHOWN_MAX - (first.level === level ? 1 : 0);
@@ -92,7 +97,8 @@ function ofGroup({ state, runs, count }: RunGroup): Annotation[] {
     {
       level: state === 'inconclusive' ? 'warning' : 'error',
       title: `${nameRun(run)}: ${state}`,
-      message: [explainRun(run), ...failedNodeLines(run, LOG_LINES_MAX), ...more, `again: ${run.reproduce}`].join('\n'),
+      message: [explainRun(run), ...failedNodeLines(run, LOG_LINES_MAX), ...more].join('\n'),
+      commands: commandLines(run),
     },
   ];
 }
@@ -115,8 +121,10 @@ function locationOf({ summary, file }: CampaignDocument): string {
   return parts.length === 0 ? '' : `${parts.join(',')},`;
 }
 
-function commandOf({ level, title, message }: Annotation, location: string): string {
-  return `::${level} ${location}title=${escapeProperty(brief(title, TITLE_CHARS_MAX))}::${escapeData(brief(message, MESSAGE_CHARS_MAX))}`;
+function commandOf({ level, title, message, commands = [] }: Annotation, location: string): string {
+  const ending = commands.map((command) => `\n${command}`).join('');
+  const text = brief(message, Math.max(MESSAGE_CHARS_MAX / 2, MESSAGE_CHARS_MAX - ending.length)) + ending;
+  return `::${level} ${location}title=${escapeProperty(brief(title, TITLE_CHARS_MAX))}::${escapeData(brief(text, MESSAGE_CHARS_MAX))}`;
 }
 
 /** Escapes line ends, so that no value can start a command of its own, and control characters, so that no value can set colours. */

@@ -5,6 +5,7 @@ import { defined } from '../core/index.ts';
 import {
   brief,
   type CampaignDocument,
+  commandLines,
   describeCampaign,
   describeFailedScenarios,
   describeLimit,
@@ -99,7 +100,7 @@ function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: str
       ...failedNodeLines(run),
       ...overviewTexts(overviewOfRun(run), run.headline),
       '',
-      `again: ${run.reproduce}`,
+      ...commandLines(run),
       ...(run.dir === undefined || run.noReport === true ? [] : [`report: ${run.dir}/report.html`]),
     ].join('\n'),
   };

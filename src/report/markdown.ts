@@ -3,8 +3,11 @@ import type { GateResult, GateState, RunSummary } from '../core/index.ts';
 import {
   brief,
   type CampaignDocument,
+  commandsOf,
+  countFaultStates,
   countRuns,
   describeCampaign,
+  describeFaultStates,
   describeOps,
   describeRepeats,
   describeScenarioRun,
@@ -23,7 +26,6 @@ import {
   type RunState,
   readable,
   runStates,
-  scheduledFaults,
   stateOfRun,
   sumOfCounts,
 } from './words/index.ts';
@@ -107,14 +109,12 @@ function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => st
   const rows = runs.slice(0, RUNS_MAX).map((run) => {
     const state = stateOfRun(run);
     const { ops, durationMs } = run;
-    const faults = scheduledFaults(run.faults);
-    const inForce = faults.filter((fault) => fault.state === 'in-force').length;
     return row([
       signs[state],
       `${nameRun(run)}${repeatOf(run)}`,
       state === 'expected' ? 'violation, expected' : state,
       describeOps(ops),
-      faults.length === 0 ? 'none' : `${inForce} of ${faults.length} active`,
+      run.faults.length === 0 ? 'none' : describeFaultStates(countFaultStates(run.faults)),
       durationMs === undefined ? '' : formatDuration(durationMs),
     ]);
   });
@@ -125,11 +125,12 @@ function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => st
 function details(run: RunSummary, repeat: string): string {
   const report = run.dir === undefined || run.noReport === true ? [] : [`# ${run.dir}/report.html`];
   const log = failedNodeLines(run);
+  const commands = commandsOf(run).flatMap(({ label, command }, i) => (i === 0 ? [command] : [`# ${label}`, command]));
   return [
     `#### ${signs[stateOfRun(run)]} ${escapeMarkdown(`${nameRun(run)}${repeat}`)}`,
     escapeMarkdown(brief(explainRun(run), EXPLANATION_CHARS_MAX)),
     ...(log.length === 0 ? [] : [codeBlock(log.join('\n'))]),
-    codeBlock([...report, run.reproduce].join('\n')),
+    codeBlock([...report, ...commands].join('\n')),
   ].join('\n\n');
 }
 

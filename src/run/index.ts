@@ -35,6 +35,7 @@ export {
 } from './plan/expand.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';
 export { scenarioNamesOf, scenariosOfAll } from './plan/scenario-names.ts';
+export { withOnlyScenario } from './plan/scenarios.ts';
 export {
   builtInSystems,
   checkerNames,
@@ -51,6 +52,7 @@ export {
 } from './plan/systems.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
 export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
+export { withCurrentNextSteps } from './record/next-steps.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, scriptOf, stepsOf } from './record/write-report.ts';
 export { busyJobsOf, type JobLimit, jobLimitOf, spawnController, whyRepeatAlone } from './shared-machine.ts';

@@ -81,6 +81,8 @@ export interface LocalRunOptions {
   readonly checkers: readonly Checker[];
   /** The one command that repeats the run, given the run's folder. */
   readonly reproduce: (dir: string) => string;
+  /** A command that tests the same system in the same way if `--scenario` is added. Default: one that runs the stored plan. */
+  readonly scenarioBase?: string | undefined;
   readonly stopOnViolation: boolean;
   /** Leaves the link `latest` where it is. */
   readonly keepsLatest?: boolean;
@@ -217,6 +219,7 @@ class LocalRun {
       ...this.#exhaustion.judge(this.#faultCheck?.judge(checked, history) ?? checked, history),
       durationMs: Math.round(performance.now() - this.#wallStart),
       reproduce: this.#options.reproduce(this.#writer.dir),
+      scenarioBase: this.#options.scenarioBase,
       askGate: this.#options.askGate,
       logTimeOf,
       isBrief: this.#options.isBrief,

@@ -41,6 +41,7 @@ import {
   transactionNames,
   workloadNamed,
 } from './plan/systems.ts';
+import { scenarioBaseOf } from './record/next-steps.ts';
 import { RunRecord } from './record/run-record.ts';
 import { buildVerdict } from './record/verdict.ts';
 import { buildReport } from './record/write-report.ts';
@@ -108,6 +109,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     scenarios: earlier?.scenarios,
     statuses: record.statuses,
     reproduce: earlier?.reproduce ?? `npx faultline run ${quote(fromHere(join(reader.dir, 'plan.json')))}`,
+    scenarioBase: scenarioBaseOf(earlier?.nextSteps),
     remarks: [...(earlier?.note === undefined ? [] : [earlier.note]), ...reader.warnings],
     ...(earlier === undefined ? { interrupted: notEnded } : {}),
     // What happened does not change when the run is checked again.

@@ -5,7 +5,7 @@ import { readTicksOfMachine, usableCores } from '../cluster/local/index.ts';
 import { commandInNamespaces } from '../cluster/namespaces/index.ts';
 import { type Ms, type RunVerdict, type WorldName, worldNamed } from '../core/index.ts';
 import { fetchingFor } from '../images/index.ts';
-import { describeStarvation } from './checks/starvation.ts';
+import { describeStarvation } from '../report/index.ts';
 import { describeOthers, isBusy, isOverloaded } from './record/figures.ts';
 
 /**
@@ -91,5 +91,5 @@ export function whyRepeatAlone({ starvation, figures }: RunVerdict, missesLimit:
   if (figures === undefined) return undefined;
   const { cpu, lag } = figures;
   if (isBusy(cpu) && (missesLimit || isOverloaded(cpu))) return describeOthers(cpu);
-  return lag.ms > 0 ? 'the harness was late' : undefined;
+  return lag.ms > 0 ? 'Faultline stalled' : undefined;
 }

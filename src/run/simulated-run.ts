@@ -35,6 +35,8 @@ export interface SimulatedRunOptions {
   readonly expansion: Expansion;
   /** The one command that repeats the run, given the run's folder if it is kept. */
   readonly reproduce: (dir: string | undefined) => string;
+  /** A command that tests the same system in the same way if `--scenario` is added. Default: one that runs the stored plan. */
+  readonly scenarioBase?: string | undefined;
   /** Write the run folder (plan, history, trace, events, verdict, report) under this results folder. Absent: nothing is written. */
   readonly root?: string;
   /** The last part of the folder's name, if it is not the plan's seed. */
@@ -141,7 +143,7 @@ class Simulation {
 
   #runToVerdict(): SimulatedRun {
     const writer = this.#writer;
-    const { onEvent, note, askGate, reproduce } = this.#options;
+    const { onEvent, note, askGate, reproduce, scenarioBase } = this.#options;
     const line = (text: string): void => {
       writer?.event(text);
       onEvent?.(text);
@@ -171,6 +173,7 @@ class Simulation {
       wallMs: Math.round(performance.now() - this.#wallStart),
       digest: cluster.journal.digest(),
       reproduce: reproduce(writer?.dir),
+      scenarioBase,
       askGate,
     });
     return {

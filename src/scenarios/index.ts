@@ -87,7 +87,7 @@ export { hasSleptThroughTruncations, SPLIT_MS, TRUNCATION_MS } from './applicati
 export { isWorthRepeating } from './application/repeated-kills.ts';
 export { linksToReset, nextReset } from './application/reset-storm.ts';
 export { longestSleepMs } from './application/sleeping-worker.ts';
-export { ADVICE_IF_NOT_DURABLE } from './coverage/total-outage.ts';
+export { adviceForTotalOutage } from './coverage/total-outage.ts';
 export { durationAt, hasNoLinks, linksOf, repetitionOf, resetOf, specOf, takeAway } from './faults.ts';
 export {
   dependencyDown,

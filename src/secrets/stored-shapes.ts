@@ -397,6 +397,7 @@ export const verdictShape: Shape = {
   build: 'own',
   dir: 'own',
   reproduce: 'own',
+  nextSteps: { scenario: 'own', shrink: 'own', dir: 'own' },
   seed: 'own',
   startedAt: 'own',
   durationMs: 'own',

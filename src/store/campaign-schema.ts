@@ -22,6 +22,7 @@ const run = z.object({
   seed: number,
   outcome,
   reproduce: text,
+  nextSteps: z.object({ scenario: text.optional(), shrink: text.optional(), dir: text.optional() }).optional(),
   dir: text.optional(),
   plan: text.optional(),
   headline: text.optional(),

@@ -7,6 +7,7 @@ import {
   defined,
   isOperationError,
   messageOf,
+  type NodeId,
   type Operation,
   type ServiceClient,
 } from '../core/index.ts';
@@ -45,8 +46,11 @@ function guardClient(
 ): Client {
   const isSimulated = context.address === undefined;
   const abandon = (): void => guard.call('client.abandon', undefined, () => client.abandon());
+  /** The node of the last attempt. Its caller abandons it only for lack of a result. */
+  let awaited: NodeId | undefined;
   return {
     attempt(node, operation, identity, done) {
+      awaited = node;
       const reading = { name: 'client.attempt', subject: `operation ${operation.f}`, operation: operation.f, node };
       let over = false;
       // Only the first call counts. After a time-out the caller ignores the result.
@@ -86,7 +90,10 @@ function guardClient(
         failed(error);
       }
     },
-    abandon,
+    abandon() {
+      if (awaited !== undefined) guard.timedOut(awaited);
+      abandon();
+    },
     close: () => guard.call('client.close', undefined, () => client.close()),
   };
 }

@@ -1,7 +1,7 @@
 /** Turns what a function of a user's module throws or wrongly returns into an error that names it, and that is never a violation. */
 import { fileURLToPath } from 'node:url';
 import { types } from 'node:util';
-import { type AttemptResult, descriptionMistake, FaultlineError, messageOf } from '../core/index.ts';
+import { type AttemptResult, descriptionMistake, FaultlineError, messageOf, type NodeId } from '../core/index.ts';
 import type { Reading, TypeErrors } from './type-errors.ts';
 import { shown } from './values.ts';
 
@@ -134,6 +134,10 @@ export class Guard {
 
   returned(reading: Reading, hasWorked: boolean): void {
     this.#typeErrors?.returned(reading, hasWorked);
+  }
+
+  timedOut(node: NodeId): void {
+    this.#typeErrors?.timedOut(node);
   }
 
   /** For a function that may throw to say that its node gave no answer: during a run, reports a mistake in its code. */

@@ -37,10 +37,21 @@ interface Subject {
   readonly lasting: Map<NodeId | undefined, RunMoment & ExcusedError>;
 }
 
+/** What the clients got from one node after the load. */
+interface LateAttempts {
+  errorCount: number;
+  /** Since the last error. */
+  timeoutCount: number;
+}
+
+/** The end of a phase may cut one attempt short, so a single timeout shows nothing. */
+const TIMEOUTS_MIN = 2;
+
 /** The TypeErrors of one run. */
 export class TypeErrors {
   readonly #moment: () => RunMoment;
   readonly #subjects = new Map<string, Subject>();
+  readonly #lateAttempts = new Map<NodeId | undefined, LateAttempts>();
 
   constructor(moment: () => RunMoment) {
     this.#moment = moment;
@@ -53,6 +64,10 @@ export class TypeErrors {
     const known = this.#subject(subject);
     if (moment.faults !== 'in-force') known.whileCalm ??= { reading: { ...reading, node: undefined }, failure };
     known.lasting.set(node, { ...moment, reading, failure });
+    if (reading.operation !== undefined && !moment.isUnderLoad) {
+      const errorCount = (this.#lateAttempts.get(node)?.errorCount ?? 0) + 1;
+      this.#lateAttempts.set(node, { errorCount, timeoutCount: 0 });
+    }
     return isProbe === true || moment.faults !== 'undisturbed';
   }
 
@@ -63,6 +78,12 @@ export class TypeErrors {
     known.lasting.delete(node);
   }
 
+  /** Notes an attempt of a client that got no answer in time. */
+  timedOut(node: NodeId): void {
+    const late = this.#lateAttempts.get(node);
+    if (late !== undefined) late.timeoutCount += 1;
+  }
+
   /** At the end of a run: the error of a function that threw without a fault, and either never worked or did not work again. */
   mistake(): FaultlineError | undefined {
     return (this.#neverWorked()[0] ?? this.#lasting().find(({ faults }) => faults === 'undisturbed'))?.failure;
@@ -70,9 +91,15 @@ export class TypeErrors {
 
   /** At the end of a run: the errors that did not go away after the load, or ever. They may be why a node seemed not to recover. */
   doubts(): ExcusedError[] {
-    const all = [...this.#lasting().filter(({ isUnderLoad }) => !isUnderLoad), ...this.#neverWorked()];
+    const all = [...this.#lasting().filter(({ isUnderLoad, reading }) => !isUnderLoad && !this.#isStray(reading)), ...this.#neverWorked()];
     // The check of liveness itself knows which probes threw.
     return all.filter(({ reading }) => reading.isProbe !== true);
+  }
+
+  /** A single error of a client does not explain why its node then stayed silent. */
+  #isStray({ operation, node }: Reading): boolean {
+    const late = operation === undefined ? undefined : this.#lateAttempts.get(node);
+    return late?.errorCount === 1 && late.timeoutCount >= TIMEOUTS_MIN;
   }
 
   #neverWorked(): ExcusedError[] {

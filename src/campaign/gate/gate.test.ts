@@ -109,7 +109,7 @@ describe('the limits of a gate', () => {
 
   it('have a note on times that were left out because the harness was late', () => {
     const result = limited({ p99Ms: 500, minOk: 1 }, [withFigures(1, { lag: { ms: 1500, operations: 12 } })]);
-    expect(limit(result, 'p99')?.note).toBe('seed 1; left out: 1.5 s in which the harness was late, with 12 operations');
+    expect(limit(result, 'p99')?.note).toBe('seed 1; left out: 1.5 s in which Faultline stalled, with 12 operations');
     expect(limit(result, 'min-ok')?.note).toBe('seed 1');
   });
 

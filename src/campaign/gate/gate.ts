@@ -331,6 +331,8 @@ class ExpectedViolation {
   #first: string | undefined;
   /** The checkers that failed in the first run which had only a crash and its consequences. */
   #failedWithCrash: readonly string[] | undefined;
+  /** The first run with a violation that other checkers than the named ones have found. */
+  #otherViolation: { readonly seed: number; readonly failed: readonly string[] } | undefined;
 
   constructor(entry: GatedEntry, { checkers }: Expectation) {
     this.#entry = entry;
@@ -371,6 +373,7 @@ class ExpectedViolation {
     if (!this.#isExpected(run)) {
       const failed = invalidBy(run.checkers);
       if (this.#checkers === undefined && failed.includes(CRASHES)) this.#failedWithCrash ??= failed;
+      if (this.#checkers !== undefined) this.#otherViolation ??= { seed: run.seed, failed };
       return;
     }
     this.#foundCount += 1;
@@ -397,6 +400,11 @@ class ExpectedViolation {
   }
 
   #advice(): string {
+    if (this.#otherViolation !== undefined) {
+      const { seed, failed } = this.#otherViolation;
+      const named = `expect: { violation: [${[...new Set([...(this.#checkers ?? []), ...failed])].join(', ')}] }`;
+      return `seed ${seed} had a violation by ${failed.join(', ')}; if the bug explains all of it, write \`${named}\``;
+    }
     if (this.#failedWithCrash === undefined)
       return 'see whether the bug still has an effect; if it has, give the entry more seeds, more clients or longer faults';
     const named = `expect: { violation: [${this.#failedWithCrash.join(', ')}] }`;

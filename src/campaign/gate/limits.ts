@@ -53,7 +53,7 @@ export class EntryLimits {
     const late =
       this.#lateMs === 0
         ? undefined
-        : `left out: ${formatDuration(this.#lateMs)} in which the harness was late, with ${plural(this.#lateOperations, 'operation')}`;
+        : `left out: ${formatDuration(this.#lateMs)} in which Faultline stalled, with ${plural(this.#lateOperations, 'operation')}`;
     const timed = this.#eachRun.map((limit) => {
       const result = limit.result(this.#entry);
       const notes = [result.note, limit.isTimed && result.figure === undefined ? late : undefined].filter((note) => note !== undefined);
@@ -283,7 +283,8 @@ class CoverageLimits {
     if (faultsInForce !== undefined) {
       const allowed = { allowed: `at least ${formatShare(faultsInForce)} active`, allowedValue: faultsInForce };
       if (this.#planned === 0) {
-        const state = isPartOf(this.#entry) ? this.#notReached() : ({ state: 'unmeasured', note: 'no fault was planned' } as const);
+        const isOpen = isPartOf(this.#entry) || this.#runs === 0;
+        const state = isOpen ? this.#notReached() : ({ state: 'unmeasured', note: 'no fault was planned' } as const);
         results.push({ limit: 'coverage-faults', entry, measured: 'nothing', ...allowed, ...state });
       } else {
         const share = this.#inForce / this.#planned;

@@ -236,15 +236,16 @@ interface KeepOptions {
   readonly run: RunSummary;
   readonly root: string;
   readonly reproduce: (dir: string | undefined) => string;
+  readonly scenarioBase?: string | undefined;
 }
 
 /**
  * Runs a failing seed once more, with a folder and a report. Both runs must be identical: otherwise no result of the simulation can be
  * trusted, and the run is `broken` with the code `not-deterministic`. Throws `FaultlineError` for a folder that cannot be written.
  */
-export function keepRun({ expansion, run, root, reproduce }: KeepOptions): { readonly run: RunSummary; readonly problem?: FaultlineError } {
-  const { verdict } = simulateRun({ expansion, root, folderSeed: run.seed, reproduce });
-  const kept = { ...run, reproduce: verdict.reproduce, ...defined({ dir: verdict.dir }) };
+export function keepRun({ run, ...options }: KeepOptions): { readonly run: RunSummary; readonly problem?: FaultlineError } {
+  const { verdict } = simulateRun({ ...options, folderSeed: run.seed });
+  const kept = { ...run, reproduce: verdict.reproduce, ...defined({ dir: verdict.dir, nextSteps: verdict.nextSteps }) };
   if (verdict.digest === run.digest && verdict.outcome === run.outcome) return { run: kept };
   const problem = notDeterministic(run, verdict);
   return { run: { ...kept, outcome: 'broken', note: problem.message }, problem };

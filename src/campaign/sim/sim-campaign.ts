@@ -36,6 +36,8 @@ export interface SimCampaignOptions extends CampaignOptions {
   readonly listRuns: boolean;
   /** The command that runs a seed again. */
   readonly reproduce: (seed: number, dir: string | undefined, entryIndex: number) => string;
+  /** As in `SimulatedRunOptions`. */
+  readonly scenarioBase?: (seed: number, entryIndex: number) => string | undefined;
   readonly observer: SimObserver;
   /** Default: worker threads. */
   readonly openPool?: (options: PoolOptions) => Pool;
@@ -181,7 +183,9 @@ class SimCampaign extends Campaign {
     const reproduce = (dir: string | undefined): string => this.#options.reproduce(job.seed, dir, job.entry);
     try {
       const expansion = this.#runner.expand(job);
-      const kept = await inNewTask(expansion.system, () => keepRun({ expansion, run, root: this.#options.root, reproduce }));
+      const scenarioBase = this.#options.scenarioBase?.(job.seed, job.entry);
+      const options = { expansion, run, root: this.#options.root, reproduce, scenarioBase };
+      const kept = await inNewTask(expansion.system, () => keepRun(options));
       this.#notKept ??= kept.problem;
       return kept.run;
     } catch (error) {

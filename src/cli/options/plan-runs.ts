@@ -47,8 +47,9 @@ import {
 import { readCampaigns } from '../../store/index.ts';
 import { isPlanFile, namesPlans, parseSeeds, type SuiteEntry } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
+import { takeName } from './entry-names.ts';
 import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
-import { narrowedTo, narrowsToOne, onlyScenarioOf } from './scenario-entries.ts';
+import { narrowedTo, narrowsToOne, onlyScenarioOf, selectionForScenarios, splitPlanByScenario } from './scenario-entries.ts';
 import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
 import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans, withCurrentKnown } from './stored-plans.ts';
 import { hasScenarios, markOldBaselines, strategyOf } from './strategies.ts';
@@ -59,6 +60,7 @@ import {
   readPlan,
   requirePossibleFaults,
   sameArguments,
+  splitList,
   subjectWithPlans,
   worldOf,
 } from './subject.ts';
@@ -136,6 +138,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const runOf = (job: Job): PlannedRun => ({
     expansion: isStored(job.entry) ? job.entry.expand() : expand(job),
     reproduce: reproducer(paths, { ...narrowedTo(job.entry, flags), ...defined({ explore: job.explore }) }, isSingle, job, world),
+    scenarioBase: scenarioBaseOf(paths, flags, subject.entries, job, world),
   });
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
@@ -280,8 +283,30 @@ function reproducer(paths: readonly string[], flags: RunFlags, single: boolean, 
   return () => `npx faultline run ${sameArguments(paths, flags, more)}`;
 }
 
+/** The command to which `--scenario` is added to run a scenario of this run alone. Undefined if that needs the run's stored plan. */
+export function scenarioBaseOf(
+  paths: readonly string[],
+  flags: SubjectFlags & Partial<Pick<RunFlags, 'world' | 'env'>>,
+  entries: readonly SuiteEntry[],
+  { entry, seed, explore = flags.explore }: Job,
+  world: WorldName,
+): string | undefined {
+  const { realProcesses } = worldNamed(world);
+  const strategy = explore ?? (realProcesses ? 'random' : strategyOf(entry, flags));
+  const selection = isStored(entry) ? undefined : selectionForScenarios(entry, entries, flags, strategy);
+  if (selection === undefined) return undefined;
+  const { explore: _, ...same } = flags;
+  return `npx faultline run ${sameArguments(paths, same, [
+    ['--world', flags.world],
+    ['--seed', seed],
+    ['--grep', selection.grep],
+    ['--repeat', realProcesses && entry.repeat > 1 ? 1 : undefined],
+    ...variables(flags),
+  ])}`;
+}
+
 /** Names without values, because the values are not stored. A repeated run takes them from the environment. */
-function variables({ env }: RunFlags): (readonly [string, string])[] {
+function variables({ env = [] }: Partial<Pick<RunFlags, 'env'>>): (readonly [string, string])[] {
   return env.map((text) => ['--env', text.split('=')[0] ?? ''] as const);
 }
 
@@ -330,7 +355,8 @@ function requireUnchangedPlans(flags: RunFlags, refused: readonly (keyof RunFlag
 
 /** A single plan keeps its name. */
 async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign> {
-  requireUnchangedPlans(flags, [...selectionFlags, ...entryFlags]);
+  const { scenario, ...others } = flags;
+  requireUnchangedPlans(others, [...selectionFlags, ...entryFlags]);
   const { plan: read, systems } = await readPlan(file, flags.world);
   requireRealJobs(flags, flags.world ?? read.world);
   await enterWorld(flags.world ?? read.world);
@@ -339,13 +365,20 @@ async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign>
   const known = sources.length === 0 ? undefined : knownOf(flags, [findSystem(systems, read.system)]);
   const expansion = expandStored(withCurrentKnown(read, known), systems, flags);
   const { plan } = expansion;
-  const command = `npx faultline run ${sameArguments(file, flags, [['--world', flags.world], ...variables(flags)])}`;
-  const definition = definitionOf([], plan);
-  const run = { expansion, reproduce: () => command };
+  const commandWith = (only: string | undefined): string =>
+    `npx faultline run ${sameArguments(file, others, [['--world', flags.world], ...variables(flags), ['--scenario', only]])}`;
+  const runs: PlannedRun[] =
+    scenario === undefined
+      ? [{ expansion, reproduce: () => commandWith(undefined), scenarioBase: commandWith(undefined) }]
+      : splitPlanByScenario(expansion, splitList(scenario), systems).map((each) => ({
+          expansion: each,
+          reproduce: () => commandWith(each.plan.aims?.only?.name),
+        }));
+  const definition = definitionOf([], scenario === undefined ? plan : { plan, scenario });
   return {
-    suite: plan.name,
+    suite: scenario === undefined ? plan.name : takeName(plan.name, new Set(), '-scenarios'),
     file,
-    runs: Array.from({ length: flags.repeat ?? 1 }, () => run),
+    runs: runs.flatMap((run) => new Array<PlannedRun>(flags.repeat ?? 1).fill(run)),
     gated: [],
     newBaselines: [],
     world: plan.world,

@@ -2,8 +2,17 @@
  * `--scenario` and a list in `nemesis.scenarios`. Each scenario becomes an entry, so that it is
  * selected, sharded, repeated and reported like any other.
  */
-import { badInput, planNamePattern, type ScenarioSelection, type Systems } from '../../core/index.ts';
-import { type Overrides, scenarioNamesOf, scenariosOfAll, systemOf } from '../../run/index.ts';
+import type { ExploreStrategy } from '../../campaign/index.ts';
+import { badInput, planNameLengthMax, planNamePattern, type ScenarioSelection, type Systems } from '../../core/index.ts';
+import {
+  type Expansion,
+  type Overrides,
+  resolvePlan,
+  scenarioNamesOf,
+  scenariosOfAll,
+  systemOf,
+  withOnlyScenario,
+} from '../../run/index.ts';
 import { describeUnknownScenario, type OpenKey, type Suite, type SuiteEntry, type SuitePlans } from '../../suite/index.ts';
 import { takeName } from './entry-names.ts';
 import type { SubjectFlags } from './options.ts';
@@ -12,10 +21,14 @@ type NamedEntries = Pick<Suite, 'name' | 'entries'> & { readonly plans?: SuitePl
 
 /** Refuses the options that contradict `--scenario`. */
 export function requireScenarioOptions(names: readonly string[], { plan, explore }: SubjectFlags, { randomFaults }: Overrides): void {
-  if (names.length === 0) throw badInput('no-scenario', '--scenario: expected all, or names (faultline list scenarios), got none');
+  if (names.length === 0) throw noScenario();
   if (randomFaults?.length === 0) throw conflict('--nemesis none', 'a scenario injects faults');
   if (plan !== undefined) throw conflict('--plan', 'a directed plan has its own faults');
   if (explore === 'swarm' || explore === 'pct') throw conflict(`--explore ${explore}`, 'this strategy draws its own faults');
+}
+
+function noScenario(): Error {
+  return badInput('no-scenario', '--scenario: expected all, or names (faultline list scenarios), got none');
 }
 
 function conflict(option: string, why: string): Error {
@@ -104,6 +117,39 @@ export function narrowedTo<Flags extends SubjectFlags>(entry: SuiteEntry, flags:
 export function narrowsToOne(entries: readonly SuiteEntry[], { scenario }: SubjectFlags): boolean {
   if (scenario === undefined) return entries.length === 1;
   return entries.every(({ sourceIndex }) => sourceIndex === entries[0]?.sourceIndex);
+}
+
+/**
+ * The options that, with `--scenario`, run a scenario of this entry on the same system, with the same load and checks. Undefined if
+ * `--scenario` would leave the entry out or could not select it, or if its strategy has drawn the cluster.
+ */
+export function selectionForScenarios(
+  entry: SuiteEntry,
+  entries: readonly SuiteEntry[],
+  { nemesis, plan }: SubjectFlags,
+  strategy: ExploreStrategy,
+): { readonly grep?: string } | undefined {
+  if (strategy !== 'random' || plan !== undefined || entry.nemesis.kind !== 'random' || entry.expect !== undefined) return undefined;
+  if (entries.length === 1) return {};
+  const prefix = `${entry.name}-`;
+  // Another system may not have the scenario, and a long name is shortened to make room for that of the scenario.
+  const isInTheWay = ({ name, system }: SuiteEntry): boolean =>
+    name.startsWith(prefix) || system.name !== entry.system.name || system.from !== entry.system.from;
+  if (nemesis !== undefined || entries.some(isInTheWay) || prefix.length > planNameLengthMax / 2) return undefined;
+  return { grep: `^${prefix.replaceAll('.', '\\.')}` };
+}
+
+/** A run for each scenario of `--scenario`, with the system, load and checks of a stored plan. */
+export function splitPlanByScenario({ plan, system }: Expansion, names: readonly string[], systems: Systems): Expansion[] {
+  const { aims, name } = plan;
+  if (names.length === 0) throw noScenario();
+  if (aims === undefined)
+    throw badInput('plan-is-whole', '--scenario: expected the plan of a run that had scenarios, got one with fixed faults');
+  const taken = new Set<string>();
+  return [...new Set(names)].map((scenario) => {
+    const named = { ...plan, aims, name: takeName(name, taken, `-${scenario}`) };
+    return resolvePlan(withOnlyScenario(named, scenario, system), systems);
+  });
 }
 
 export function onlyScenarioOf({ nemesis }: SuiteEntry): string | undefined {

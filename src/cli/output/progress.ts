@@ -5,6 +5,7 @@
 import type { Ms } from '../../core/index.ts';
 import { watchSignals } from '../ending.ts';
 import { escapeForLog } from './job-log.ts';
+import { wrappedFor } from './terminal-style.ts';
 
 /** On a terminal, the progress line is redrawn at this interval. */
 const TERMINAL_PROGRESS_MS: Ms = 250;
@@ -67,7 +68,7 @@ export async function withProgress<Result>(act: (progress: Progress) => Promise<
 
   function print(text: string): void {
     clear();
-    process.stderr.write(`${escapeForLog(text)}\n`);
+    process.stderr.write(`${wrappedFor(process.stderr, escapeForLog(text))}\n`);
   }
 
   function clear(): void {

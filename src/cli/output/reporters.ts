@@ -17,10 +17,10 @@ import {
   stepSummary,
   type TerminalOptions,
 } from '../../report/index.ts';
-import { stepsOf } from '../../run/index.ts';
 import { standardOutput } from '../ending.ts';
 import { collect } from '../options/options.ts';
 import { canFold, escapeDocument, escapeForLog, folded, standardError, unfolded, withRelativeDir } from './job-log.ts';
+import { terminalStyle, wrappedFor } from './terminal-style.ts';
 import { writeFile } from './write-file.ts';
 
 /** `plainReporters` work with every command. The others need a command that runs, merges or checks whole runs. */
@@ -45,7 +45,10 @@ export function reporterOption(more = ''): Option {
 }
 
 export function verboseOption(): Option {
-  return new Option('--verbose', 'also print each checker, rule, kind of fault and sometimes assertion');
+  return new Option(
+    '--verbose',
+    'also print what does not fit on one screen, and each checker, rule, kind of fault and sometimes assertion',
+  );
 }
 
 /** `--reporter` for commands that support only text and JSON. */
@@ -91,14 +94,15 @@ function listed(names: readonly string[]): string {
 
 /** Where text for people goes: standard output, unless a document is written there. */
 export function outputForPeople(reporters: readonly Reporter[]): { write(text: string): void } {
-  return isOnOutput(reporters, 'text') ? standardOutput : standardError;
+  if (isOnOutput(reporters, 'text')) return { write: (text) => standardOutput.write(wrappedFor(process.stdout, text)) };
+  return { write: (text) => standardError.write(wrappedFor(process.stderr, text)) };
 }
 
 /** The summary of a campaign, for the end of a job's log and for a file. */
 export function textsOf(format: (options: TerminalOptions) => string, verbose?: boolean): CampaignTexts {
   return {
-    summary: `\n${unfolded(escapeForLog(format({ stepsOf, verbose })))}`,
-    fileText: () => format({ color: false, stepsOf, verbose }),
+    summary: `\n${unfolded(escapeForLog(format(terminalStyle(verbose))))}`,
+    fileText: () => format({ ...terminalStyle(verbose), color: false }),
   };
 }
 

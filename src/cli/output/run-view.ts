@@ -3,7 +3,7 @@ import type { CampaignObserver, LeftBehind } from '../../campaign/index.ts';
 import type { LocalCluster } from '../../cluster/local/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
 import type { Ms, Plan } from '../../core/index.ts';
-import { defined, worldNamed } from '../../core/index.ts';
+import { defined, getOrInsert, worldNamed } from '../../core/index.ts';
 import { describeFinding } from '../../findings/index.ts';
 import {
   formatRunDetails,
@@ -17,9 +17,10 @@ import {
   scenarioLineFormat,
   type TerminalOptions,
 } from '../../report/index.ts';
-import { epochNameOf, type RunProgress, stepsOf, summarize } from '../../run/index.ts';
+import { epochNameOf, type RunProgress, summarize } from '../../run/index.ts';
 import { canFold, escapeForLog, folded, withRelativeDir } from './job-log.ts';
 import type { Progress } from './progress.ts';
+import { terminalStyle } from './terminal-style.ts';
 
 export interface RunView {
   readonly observer: CampaignObserver;
@@ -36,6 +37,8 @@ export interface RunViewOptions {
   /** Whether several runs may go on at one time. Then, and with a budget, the progress is that of the campaign, not that of a run. */
   readonly isParallel?: boolean;
   readonly budgetMs?: Ms | undefined;
+  /** Whether `--stop-on-violation` could have been given, and was not. */
+  readonly advisesStop?: boolean;
   /** The planned runs, so that the lines of scenarios can be aligned. */
   readonly plans?: readonly Plan[];
 }
@@ -43,7 +46,7 @@ export interface RunViewOptions {
 /** Shows runs while they go on. In a CI log that can fold, a finished run is one line, with its details folded below. */
 export function createRunView(progress: Progress, options: RunViewOptions): RunView {
   const texts: string[] = [];
-  const style = { stepsOf, verbose: options.verbose };
+  const style = terminalStyle(options.verbose);
   const { isParallel = false, budgetMs, plans = [] } = options;
   const scenarioLine = scenarioLineFormat(
     plans.map(({ name, seed, aims }) => ({ plan: name, seed, ...defined({ onlyScenario: aims?.only }) })),
@@ -54,9 +57,11 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   const openedAt = Date.now();
   /** The runs that go on, by their number. */
   const running = new Map<number, (() => RunProgress) | undefined>();
-  const withFindings = new Set<number>();
+  /** The rules of the findings so far, by the number of their run. */
+  const foundRules = new Map<number, Set<string>>();
   let total: number | undefined;
   let failureCount = 0;
+  let isStopAdviceOwed = options.advisesStop === true;
   let lastTick = { at: Date.now(), ok: 0 };
   let okPerSecond = 0;
   let startedAt = Date.now();
@@ -72,7 +77,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   function lineOfRun(lineStyle: TerminalOptions): string | undefined {
     const state = [...running.values()][0]?.();
     if (state === undefined) return undefined;
-    const { phase, leftMs, totalMs, ok, fail, info, faults, findings } = state;
+    const { phase, scenario, overtime, leftMs, totalMs, ok, fail, info, faults, findings } = state;
     const now = Date.now();
     if (!progress.isTerminal || now - lastTick.at >= 1000) {
       okPerSecond = Math.max(0, ((ok - lastTick.ok) * 1000) / Math.max(1, now - lastTick.at));
@@ -81,6 +86,8 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
     return progressLine(
       {
         phase,
+        scenario,
+        overtime,
         elapsedMs: leftMs === undefined || totalMs === undefined ? now - startedAt : totalMs - leftMs,
         ...defined({ totalMs }),
         okPerSecond: Math.round(okPerSecond),
@@ -114,10 +121,15 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
       found({ plan, number }, checker, finding) {
         if (isQuiet(plan)) return;
         const found = `${isParallel ? `${plan.name} seed ${plan.seed}: ` : ''}found by ${checker}`;
-        // The details follow when the run has ended. Until then a terminal shows each finding, and a log only that there is one.
+        const rules = getOrInsert(foundRules, number, () => new Set());
+        const rule = `${checker} ${finding.rule}`;
+        if (rules.has(rule)) return;
+        // The details follow when the run has ended. Until then a terminal shows a finding of each rule, and a log only that there is one.
         if (progress.isTerminal) progress.print(`${found}: ${readable(describeFinding(finding))}`);
-        else if (!withFindings.has(number)) progress.print(`${found}: a violation; the details follow when the run has ended`);
-        withFindings.add(number);
+        else if (rules.size === 0) progress.print(`${found}: a violation; the details follow when the run has ended`);
+        if (isStopAdviceOwed) progress.print('the run goes on to its end; --stop-on-violation ends a run at its first finding');
+        isStopAdviceOwed = false;
+        rules.add(rule);
       },
       running: ({ number }, state) => running.set(number, state),
       starved({ plan, number }, _, how) {
@@ -185,5 +197,5 @@ function faultCounts({ faults, aims, core, phases }: Plan): string {
   if (aims?.hasFailovers === true) return 'failover scenarios';
   if (aims !== undefined && faults.length === 0) return 'faults aimed at its goals';
   const ofCore = core === undefined || phases.coreMs === 0 ? 0 : core.stops.length + core.cuts.length;
-  return `${plural(faults.length, 'fault')}${ofCore === 0 ? '' : ` and ${ofCore} of the majority phase`}`;
+  return plural(faults.length + ofCore, 'fault');
 }

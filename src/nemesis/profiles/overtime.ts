@@ -24,6 +24,7 @@ export class Overtime {
     }
     if (!view.pursuesGoals) return;
 
+    runner.isInOvertime = true;
     yield* this.#whileItLasts(withSchedule(loadDuringFaults, { runner, wantedCount: run.plan.limits.minOkDuringFaults }));
     // Restarts come first, because they repair what the other faults break.
     yield* this.postponedBy(this.#eachNode(restartsNodes));

@@ -1,12 +1,14 @@
 import { expect, it } from 'vitest';
 import { defined, describeUntested, goal } from '../../core/index.ts';
-import { testedLines } from './campaign.ts';
+import { testedBlocks } from './campaign.ts';
 
 it('gives the remedy for what no run of a campaign has tested', () => {
   const text = { what: 'all nodes lose power', test: 'a power cut', lack: 'none did', advice: 'Use namespaces', required: false };
   const linesWith = (evidence?: string) => {
     const goals = [goal({ ...text, hasRemedy: true }, evidence)];
-    return testedLines({ outcome: 'pass', goals, ...defined({ notTested: describeUntested(goals) }) }, [], {});
+    return testedBlocks({ outcome: 'pass', goals, ...defined({ notTested: describeUntested(goals) }) }, [], {}).flatMap(
+      ({ lines }) => lines,
+    );
   };
   expect(linesWith()).toEqual(['  not tested  a power cut', '  try         Use namespaces']);
   expect(linesWith('seed 2')).toEqual([]);

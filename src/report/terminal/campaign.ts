@@ -1,10 +1,10 @@
-import { join } from 'node:path';
 import {
   type CampaignSummary,
   describeExtent,
   type FaultReport,
   type GateResult,
   type GateState,
+  isKnown,
   isOverAllRuns,
   keyOfClass,
   type RunSummary,
@@ -41,16 +41,14 @@ import {
   stateOfRun,
   sumOfCounts,
   withoutHeadline,
-  worstRun,
 } from '../words/index.ts';
-import { overviewLines } from './overview.ts';
-import { type Colors, charsShown, colorsOf, helpLines, labeled, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
+import { overviewBlocks } from './overview.ts';
+import { type Colors, charsShown, colorsOf, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 import { scenarioLineFormat } from './scenarios.ts';
+import { allLines, type Block, block, fitScreen, gap, type Part } from './screen.ts';
+import { commandBlocks, storyPartsOfRun } from './violation.ts';
 
-/**
- * Limits of the summary. A CI system shows the end of a job's log first, so the whole summary stays within 40 lines, including the last log
- * lines of a crashed node.
- */
+/** Limits of the summary. A CI system shows the end of a job's log first, so it is short, whatever the outcome. */
 const REASONS_MAX = 3;
 const FINDINGS_MAX = 3;
 const TEXT_LINES_MAX = 14;
@@ -89,25 +87,30 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   // These scenarios have their own lines, with the remedies.
   const listed = new Set(summary.runs.flatMap(({ onlyScenario }) => onlyScenario?.name ?? []));
   const goals = summary.goals?.filter(({ scenario = '' }) => !listed.has(scenario)) ?? [];
-  const lines = [
-    `${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), charsShown(SENTENCE_CHARS_MAX, options))}`,
-    ...reasons
-      .slice(0, REASONS_MAX)
-      .filter((reason) => !sentence.endsWith(reason))
-      .map((reason) => `  ${colors.yellow(brief(readable(oneLine(reason)), charsShown(SENTENCE_CHARS_MAX, options)))}`),
-    ...(reasons.length > REASONS_MAX ? [`  and ${plural(reasons.length - REASONS_MAX, 'more reason')} like these`] : []),
-    ...findingLines(document, colors, options),
-    ...(limits.length === 0 ? [] : ['', ...limits]),
-    '',
-    `  runs        ${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${shard === undefined ? '' : ` (shard ${shard})`}`,
-    ...testedLines({ ...summary, goals }, faults, options, shownRuns(document)),
-    ...sometimesLine(summary.sometimes, options),
-    ...helpLines(outcome),
-    ...commandForLimit(document, colors),
-    ...(document.rerun ?? []).map((command) => `  run missing ${colors.bold(readable(command))}`),
-    ...(page === undefined ? [] : [pageLine(page, colors)]),
+  const chars = charsShown(SENTENCE_CHARS_MAX, options);
+  const otherReasons = reasons.slice(0, REASONS_MAX).filter((reason) => !sentence.endsWith(reason));
+  const ofShard = shard === undefined ? '' : ` (shard ${shard})`;
+  const parts: Part[] = [
+    block('headline', [`${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), chars)}`]),
+    block('notes', [
+      ...otherReasons.map((reason) => `  ${colors.yellow(brief(readable(oneLine(reason)), chars))}`),
+      ...(reasons.length > REASONS_MAX ? [`  and ${plural(reasons.length - REASONS_MAX, 'more reason')} like these`] : []),
+    ]),
+    ...findingParts(document, colors, options),
+    gap,
+    block('limits', limits),
+    gap,
+    block(
+      'count',
+      labeled('runs', [`${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${ofShard}`]),
+    ),
+    ...testedBlocks({ ...summary, goals }, faults, options, shownRuns(document)),
+    block('detail', [...sometimesLine(summary.sometimes, options), ...helpLines(outcome)]),
+    block('command', commandForLimit(document, colors)),
+    ...(document.rerun ?? []).map((command) => block('command', [`  run missing ${colors.bold(readable(command))}`])),
+    block('command', page === undefined ? [] : [pageLine(page, colors)]),
   ];
-  return `${lines.join('\n')}\n`;
+  return `${(outcome === 'violation' ? fitScreen(parts, options) : allLines(parts)).join('\n')}\n`;
 }
 
 /** A line for each run of a single scenario, for an output that has not shown these runs as they ended. Empty if there are none. */
@@ -147,7 +150,7 @@ function outcomeOf(document: CampaignDocument): { readonly word: string; readonl
   }
   switch (outcome) {
     case 'violation':
-      return { word, sentence: `${describeWorstFinding(runs)}${total === 1 ? '' : ` in ${share}`}` };
+      return { word, sentence: `${describeViolations(runs, count)}${total === 1 ? '' : ` in ${share}`}` };
     case 'broken':
       return {
         word,
@@ -160,42 +163,49 @@ function outcomeOf(document: CampaignDocument): { readonly word: string; readonl
   }
 }
 
-/** The worst finding in as few words as possible. */
-function describeWorstFinding(runs: readonly RunSummary[]): string {
-  const { leading } = worstRun(runs.filter((run) => stateOfRun(run) === 'violation')) ?? {};
-  if (leading?.rule === 'node-died') return 'Your service crashed';
-  return leading?.rule === 'not-linearizable' ? 'Your service gave wrong answers' : 'Your service violated a guarantee';
+/** In as few words as possible, what is true of all these runs. */
+function describeViolations(runs: readonly RunSummary[], count: number): string {
+  const violating = runs.filter((run) => stateOfRun(run) === 'violation');
+  const has = ({ leading, findings = [] }: RunSummary, rule: string): boolean =>
+    leading?.rule === rule || findings.some((finding) => finding.rule === rule && !isKnown(finding));
+  const allHave = (rule: string): boolean => violating.length === count && violating.every((run) => has(run, rule));
+  if (allHave('not-linearizable')) return 'Your service gave wrong answers';
+  return allHave('node-died') ? 'Your service crashed' : 'Your service violated a guarantee';
 }
 
-/** The runs whose leading finding `findingLines` shows. */
+/** The runs whose leading finding `findingParts` shows. */
 function shownRuns(document: CampaignDocument): RunSummary[] {
   const groups = groupRuns(document).filter(({ state }) => state === 'violation');
   return groups.slice(0, FINDINGS_MAX).flatMap(({ runs }) => runs.slice(0, 1));
 }
 
 /** Each different finding once, the worst first and with its explanation; the others have only a title and a command. */
-function findingLines(document: CampaignDocument, colors: Colors, options: TerminalOptions): string[] {
+function findingParts(document: CampaignDocument, colors: Colors, options: TerminalOptions): Part[] {
   const { runs, outcome } = document.summary;
   // Expected violations are only counted. If the campaign passes, the same holds for runs of a control that found nothing.
   const groups = groupRuns(document).filter(({ state }) => state !== 'expected' && outcome !== 'pass');
   const repeatOf = describeRepeats(runs);
-  const lines = groups.slice(0, FINDINGS_MAX).flatMap((group, i) => {
+  const parts = groups.slice(0, FINDINGS_MAX).flatMap((group, i): Part[] => {
     const [first] = group.runs;
     if (first === undefined) return [];
     const more = group.count === 1 ? '' : `, and the same in ${plural(group.count - 1, 'more run')}`;
     const seen = `${readable(`${nameRun(first)}${repeatOf(first)}`)}${more}`;
     const title = colors.red(readable(group.title));
-    const again = `    run again   ${colors.bold(readable(first.reproduce))}`;
-    if (i > 0) return [...(i === 1 ? [''] : []), `  ${title} (${seen})`, again];
-    const report =
-      first.dir === undefined || first.noReport === true
-        ? []
-        : [`    report      ${colors.underline(readable(join(first.dir, 'report.html')))}`];
-    const text = stepLines(options.stepsOf?.(first)[0]) ?? textLines(group, first, options);
-    const scenarios = describeFailedScenarios(first).map((line) => `    scenario    ${readable(line)}`);
-    return ['', `  ${title}`, `    first seen  ${seen}`, ...scenarios, ...text.map((line) => `    ${line}`), ...report, again];
+    if (i > 0) {
+      const other = block('otherRun', [`  ${title} (${seen})`, ...labeled('again', [colors.bold(readable(first.reproduce))])]);
+      return i === 1 ? [gap, other] : [other];
+    }
+    const scenarios = describeFailedScenarios(first).map((line) => readable(line));
+    return [
+      gap,
+      block('headline', [`  ${title}`, ...labeled('first seen', [seen])]),
+      block('notes', labeled('scenario', scenarios)),
+      ...storyPartsOfRun(first, textLines(group, first, options), options),
+      ...commandBlocks(first, options).filter(({ kind }) => kind === 'command'),
+    ];
   });
-  return groups.length > FINDINGS_MAX ? [...lines, `  and ${plural(groups.length - FINDINGS_MAX, 'more kind')} of findings`] : lines;
+  if (groups.length <= FINDINGS_MAX) return parts;
+  return [...parts, block('count', [`  and ${plural(groups.length - FINDINGS_MAX, 'more kind')} of findings`])];
 }
 
 /** The reason for a run's outcome. The log lines of a node stay separate lines; if there are too many, those in the middle are left out. */
@@ -223,15 +233,15 @@ const signs: Readonly<Record<GateState, string>> = { met: '✓', failed: '✗', 
 export function limitLines(gate: readonly GateResult[], colors: Colors, document?: CampaignDocument): string[] {
   const limits = gate.filter(({ limit }) => limit !== 'no-violation');
   const inState = (state: GateState): readonly GateResult[] => limits.filter((result) => result.state === state);
-  // If runs broke, nothing could be measured, and the outcome above already explains this.
-  const isBroken = document?.summary.outcome === 'broken';
-  const wrong = [...inState('failed'), ...(isBroken ? [] : inState('unmeasured'))];
+  // If runs broke or were stopped at a violation, nothing could be measured, and the outcome above already explains this.
+  const isCutShort = document?.summary.outcome === 'broken' || document?.summary.violated === 'property';
+  const wrong = [...inState('failed'), ...(isCutShort ? [] : inState('unmeasured'))];
   const shown = wrong.slice(0, LIMITS_MAX);
   const names = shown.map((result) => readable(nameLimit(result)));
   const width = Math.max(0, ...names.map(({ length }) => length));
   const met = inState('met').length;
   const deferred = inState('deferred').length;
-  const unmeasured = isBroken ? inState('unmeasured').length : 0;
+  const unmeasured = isCutShort ? inState('unmeasured').length : 0;
   const others = [
     ...(unmeasured === 0 ? [] : [`${plural(unmeasured, 'limit')} not measured`]),
     ...(met === 0
@@ -255,7 +265,7 @@ export function limitLines(gate: readonly GateResult[], colors: Colors, document
       const paint = state === 'failed' ? colors.red : colors.yellow;
       const file = sourceOf(result, document);
       const noteText = note === undefined ? '' : `  ${colors.dim(brief(readable(note), NOTE_CHARS_MAX))}`;
-      return `  ${paint(signs[state])} ${(names[i] ?? '').padEnd(width)}  ${paint(readable(measured))}, ${readable(allowed)}${file === undefined ? '' : ` by ${readable(file)}`}${noteText}`;
+      return `  ${paint(signs[state])} ${(names[i] ?? '').padEnd(width)}  ${paint(readable(measured === 'nothing' ? 'not measured' : measured))}, ${readable(allowed)}${file === undefined ? '' : ` by ${readable(file)}`}${noteText}`;
     }),
     ...(wrong.length > shown.length ? [`  and ${plural(wrong.length - shown.length, 'more limit')} like these`] : []),
     ...(others.length === 0 ? [] : [`  ${met === 0 ? signs.deferred : sign} ${others.join('; ')}`]),
@@ -286,20 +296,20 @@ function commandForLimit({ summary: { gate = [], runs, violated } }: CampaignDoc
 }
 
 /** The overview of a campaign, and how far it went if it has passed. The leading findings of `shown` stand elsewhere. */
-export function testedLines(
+export function testedBlocks(
   summary: Pick<CampaignSummary, 'outcome' | 'goals' | 'findings' | 'unmatched' | 'notTested'>,
   faults: readonly FaultReport[],
   options: TerminalOptions,
   shown: readonly RunSummary[] = [],
-): string[] {
+): Block[] {
   const leading = shown.flatMap(({ findings = [] }) => findings.slice(0, 1).map(keyOfClass));
   const rows = overviewRows(summary, (finding) => leading.includes(keyOfClass(finding)));
-  if (summary.outcome !== 'pass') return overviewLines(rows, options);
+  if (summary.outcome !== 'pass') return overviewBlocks(rows, options);
   const extent = describeExtent(faults, summary.goals);
   const remedies = remediesOf(summary.goals).map((remedy) => readable(remedy));
   return [
-    ...labeled('tested', extent === undefined ? [] : [brief(readable(extent), charsShown(SENTENCE_CHARS_MAX, options))]),
-    ...overviewLines(rows, options),
-    ...labeled('try', remedies),
+    block('detail', labeled('tested', extent === undefined ? [] : [brief(readable(extent), charsShown(SENTENCE_CHARS_MAX, options))])),
+    ...overviewBlocks(rows, options),
+    block('detail', labeled('try', remedies)),
   ];
 }

@@ -11,7 +11,7 @@ import {
   plural,
   readable,
 } from '../words/index.ts';
-import { overviewLines } from './overview.ts';
+import { overviewBlocks } from './overview.ts';
 import { colorsOf, fitLine, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 
 /** The result of `faultline crash`, with each finding in full. `shown` shortens a path. */
@@ -36,10 +36,10 @@ export function formatCrashSearch(run: RunSummary, shown: (path: string) => stri
       ...facts('history', finding.report === undefined ? [] : [shown(finding.report)]),
       '',
     ]),
-    ...overviewLines(
+    ...overviewBlocks(
       overviewRows(run, () => true),
       { verbose: true },
-    ),
+    ).flatMap(({ lines }) => lines),
     ...facts('recorded', [plural(operations, 'file operation')]),
     ...facts('covered', crash === undefined ? [] : [`${describeCoverage(crash)}, in ${formatDuration(durationMs)}`]),
     ...(crash === undefined ? [] : goalFacts(crash, outcome)).flatMap(([label, text]) => facts(label, [text])),

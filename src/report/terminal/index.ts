@@ -5,6 +5,7 @@ export {
   colorsWanted,
   findingLines,
   formatReplay,
+  labeled,
   type ProgressState,
   progressLine,
   type ReplayReport,
@@ -17,3 +18,4 @@ export {
 export { scenarioLineFormat } from './scenarios.ts';
 export { type CampaignReport, formatCampaign, type OtherViolation, type VacuousSeed } from './sim-verdict.ts';
 export { formatRunDetails, formatRunLine, formatVerdict } from './verdict.ts';
+export { wrapText } from './wrap.ts';

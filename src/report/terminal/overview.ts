@@ -1,17 +1,24 @@
 /** The overview in a terminal, which has less room than a page. */
 import { type OverviewRow, oneLine, plural, readable } from '../words/index.ts';
 import { labeled, type TerminalOptions } from './progress.ts';
+import { type Block, block } from './screen.ts';
 
-/** Known findings have no such limit, because they are always printed. */
+/** Known findings have no such limit, because a pass always prints them. */
 const FINDINGS_MAX = 12;
-const ENTRIES_MAX = 2;
 
-export function overviewLines(rows: readonly OverviewRow[], { verbose = false }: TerminalOptions): string[] {
-  return rows.flatMap(({ label, lines }) => {
-    const max = label === 'to accept' ? ENTRIES_MAX : FINDINGS_MAX;
-    const shown = (verbose || label === 'known' ? lines : lines.slice(0, max)).map((line) => readable(oneLine(line)));
+export function overviewBlocks(rows: readonly OverviewRow[], { verbose = false }: TerminalOptions): Block[] {
+  return rows.map(({ label, lines: all }) => {
+    // One item for each line.
+    const lines = (label === 'not tested' ? all.flatMap((line) => line.split('; ')) : all).map((line) => readable(oneLine(line)));
+    if (label === 'known' || label === 'may hide') return block('known', labeled(label, lines));
+    if (label === 'to accept') {
+      return block(
+        'entries',
+        labeled(label, ['give a reason, and pass the entry to --known or list it under `known` in a suite:', ...lines]),
+      );
+    }
+    const shown = verbose ? lines : lines.slice(0, FINDINGS_MAX);
     const more = shown.length < lines.length ? [`and ${plural(lines.length - shown.length, 'more line')} with --verbose`] : [];
-    if (label !== 'to accept') return labeled(label === 'found' ? 'also found' : label, [...shown, ...more]);
-    return labeled(label, ['give a reason, and pass the entry to --known or list it under `known` in a suite:', ...shown, ...more]);
+    return block(label === 'found' ? 'otherKinds' : 'notes', labeled(label === 'found' ? 'also found' : label, [...shown, ...more]));
   });
 }

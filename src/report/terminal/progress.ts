@@ -7,6 +7,7 @@ import {
   explainOutcome,
   formatCount,
   formatDuration,
+  namePhase,
   plural,
   quote,
   readable,
@@ -19,6 +20,10 @@ const WIDTH_DEFAULT = 120;
 /** The state of a run while it is running. */
 export interface ProgressState {
   readonly phase: string;
+  /** The scenario that runs now. */
+  readonly scenario?: string | undefined;
+  /** Why the load goes on after its time limit: `for open goals`. */
+  readonly overtime?: string | undefined;
   readonly elapsedMs: Ms;
   /** Planned duration of the phase or run that `elapsedMs` measures; absent if unknown. */
   readonly totalMs?: Ms;
@@ -30,7 +35,7 @@ export interface ProgressState {
   readonly findingCount?: number;
 }
 
-/** One line, without a line end: `safety 7.6 s left  198 ok/s  2,431 ok 12 fail 3 unknown  n4 leads term 3  partition n2 | n1 n3`. */
+/** One line, without a line end: `load 7.6 s left  deposed-leader  198 ok/s  2,431 ok 12 fail 3 unknown  n4 leads term 3  partition n2 | n1 n3`. */
 export function progressLine(state: ProgressState, options: TerminalOptions = {}): string {
   const colors = colorsOf(options);
   const { ops, leader, findingCount = 0 } = state;
@@ -38,7 +43,9 @@ export function progressLine(state: ProgressState, options: TerminalOptions = {}
   const time = totalMs === undefined ? `${seconds(elapsedMs)} s` : `${seconds(Math.max(0, totalMs - elapsedMs))} s left`;
   return fitLine(
     [
-      { text: `${state.phase} ${time}`, paint: colors.bold },
+      { text: `${namePhase(state.phase)} ${time}`, paint: colors.bold },
+      ...(state.overtime === undefined ? [] : [{ text: `past the time limit ${state.overtime}` }]),
+      ...(state.scenario === undefined ? [] : [{ text: state.scenario, paint: colors.cyan }]),
       ...(state.okPerSecond === undefined ? [] : [{ text: `${formatCount(state.okPerSecond)} ok/s` }]),
       { text: `${formatCount(ops.ok)} ok ${formatCount(ops.fail)} fail ${formatCount(ops.info)} unknown` },
       ...(findingCount === 0 ? [] : [{ text: plural(findingCount, 'finding'), paint: colors.red }]),
@@ -110,13 +117,6 @@ export function runsProgressLine({ done, total, running, failureCount, leftMs }:
 
 export function describeRates({ seedsPerSecond: seeds, simulatedSecondsPerSecond: time, eventsPerSecond }: SimulationRates): string[] {
   return [`${formatCount(seeds)} seeds/s`, `${formatCount(time)} simulated s/s`, `${formatCount(eventsPerSecond)} events/s`];
-}
-
-/** `7 of 10 in force, 1 idle, 2 merged`. */
-export function describeFaultStates(inForce: number, others: Readonly<Record<'idle' | 'merged' | 'missing', number>>): string {
-  const total = inForce + others.idle + others.merged + others.missing;
-  const rest = Object.entries(others).flatMap(([state, count]) => (count === 0 ? [] : [`, ${formatCount(count)} ${state}`]));
-  return total === 0 ? 'none planned' : `${formatCount(inForce)} of ${formatCount(total)} active${rest.join('')}`;
 }
 
 interface LinePart {
@@ -209,7 +209,9 @@ export interface TerminalOptions {
   readonly verbose?: boolean | undefined;
   /** Width of the terminal in columns; longer progress lines are cut. */
   readonly width?: number;
-  /** The steps that the run's page shows for each finding, the worst first. A finding without steps is told by its checker's message. */
+  /** The stored verdict of a run. Without it, a campaign tells only the first finding of the run. */
+  readonly verdictOf?: (run: RunSummary) => RunVerdict | undefined;
+  /** The steps that the run's page shows for each finding, the earliest first. A finding without steps is told by its checker's message. */
   readonly stepsOf?: (run: RunVerdict | RunSummary) => readonly (readonly Step[])[];
 }
 
@@ -242,10 +244,10 @@ export function describeRepetitions(count: number): string {
   return count === 0 ? '' : ` (and ${formatCount(count)} more of this kind)`;
 }
 
-/** What usually causes this kind of finding and what fixes it, after an empty line. */
+/** What usually causes this kind of finding and what fixes it. */
 export function adviceLines(finding: Parameters<typeof adviceFor>[0] | undefined): string[] {
   const advice = finding && adviceFor(finding);
-  return advice === undefined ? [] : ['', ...labeled('usual cause', [advice.cause]), ...labeled('usual fix', [advice.fix])];
+  return advice === undefined ? [] : [...labeled('usual cause', [readable(advice.cause)]), ...labeled('usual fix', [readable(advice.fix)])];
 }
 
 /** The page of the manual for an outcome that decides nothing. */

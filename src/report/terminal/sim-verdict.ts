@@ -1,8 +1,8 @@
-import { join } from 'node:path';
 import type { CampaignSummary, GateResult, RunSummary, SimulationRates } from '../../core/index.ts';
-import { describeFinding, leadAsFinding } from '../../findings/index.ts';
+import { describeFinding } from '../../findings/index.ts';
 import {
   brief,
+  describeFaultStates,
   describeGate,
   describeNothingFound,
   describeUndecided,
@@ -17,20 +17,10 @@ import {
   readable,
   withoutHeadline,
 } from '../words/index.ts';
-import { limitLines, pageLine, sometimesLine, testedLines } from './campaign.ts';
-import {
-  adviceLines,
-  charsShown,
-  colorsOf,
-  describeFaultStates,
-  describeRates,
-  helpLines,
-  labeled,
-  paintOutcome,
-  realReplayLine,
-  stepLines,
-  type TerminalOptions,
-} from './progress.ts';
+import { limitLines, pageLine, sometimesLine, testedBlocks } from './campaign.ts';
+import { charsShown, colorsOf, describeRates, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
+import { allLines, block, fitScreen, gap, type Part } from './screen.ts';
+import { commandBlocks, storyPartsOfRun } from './violation.ts';
 
 const MESSAGE_CHARS_MAX = 600;
 const RANGES_SHOWN_MAX = 8;
@@ -93,48 +83,45 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
   const { rates, first, vacuousCount, seedCount } = report;
   const share = (vacuousCount / seedCount) * 100;
   const broken = report.brokenCount === 0 ? '' : `, and ${formatCount(report.brokenCount)} broken`;
-  const lines = [
-    `${paintOutcome(report.outcome, colors, outcomeTitle(report).toUpperCase())}  ${readable(headline(report))}`,
-    ...report.reasons
-      .filter((reason) => !headline(report).endsWith(reason))
-      .map((reason) => `  ${colors.yellow(readable(brief(oneLine(reason), charsShown(MESSAGE_CHARS_MAX, options))))}`),
-    '',
-    `  seeds       ${seedsLine(report)}`,
-    ...(first === undefined ? [] : [`  violations  ${formatCount(report.violationCount)}${broken}`]),
-    ...(vacuousCount === 0 ? [] : [`  vacuous     ${formatCount(vacuousCount)} of ${formatCount(seedCount)} (${share.toFixed(1)} %)`]),
-    ...vacuousLines(report, options),
-    ...faultLines(report.faults, options),
-    ...(first === undefined ? testedLines(report, [], options, []) : []),
-    ...sometimesLine(report.sometimes, options),
-    ...helpLines(report.outcome),
-    ...labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : []),
+  const chars = charsShown(MESSAGE_CHARS_MAX, options);
+  const reasons = report.reasons.filter((reason) => !headline(report).endsWith(reason));
+  const vacuous = vacuousCount === 0 ? [] : [`${formatCount(vacuousCount)} of ${formatCount(seedCount)} (${share.toFixed(1)} %)`];
+  const unkept = `  ${plural(report.unkeptCount, 'more failing run')} without a folder; run the seeds again to see them`;
+  const parts: Part[] = [
+    block('headline', [`${paintOutcome(report.outcome, colors, outcomeTitle(report).toUpperCase())}  ${readable(headline(report))}`]),
+    block(
+      'notes',
+      reasons.map((reason) => `  ${colors.yellow(readable(brief(oneLine(reason), chars)))}`),
+    ),
+    ...(first === undefined ? [] : storyPartsOfRun(first.run, textOfFirst(first, headline(report), chars), options)),
+    gap,
+    block('count', labeled('seeds', [seedsLine(report)])),
+    block('count', labeled('violations', first === undefined ? [] : [`${formatCount(report.violationCount)}${broken}`])),
+    block('notes', [...labeled('vacuous', vacuous), ...vacuousLines(report, options)]),
+    block('count', faultLines(report.faults, options)),
+    ...testedBlocks(report, [], options, first === undefined ? [] : [first.run]),
+    block('detail', [...sometimesLine(report.sometimes, options), ...helpLines(report.outcome)]),
+    block('detail', labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : [])),
+    ...(first === undefined ? [] : commandBlocks(first.run, options)),
+    gap,
+    block('limits', otherLines(report)),
+    gap,
+    block('limits', limitLines(report.gate ?? [], colors)),
+    gap,
+    block('notes', report.unkeptCount > 0 ? [unkept] : []),
+    block('command', report.page === undefined ? [] : [pageLine(report.page, colors)]),
   ];
-  if (first !== undefined) {
-    const by = first.finding === undefined ? 'broken' : `found by ${first.finding.checker}`;
-    const steps = first.finding?.checker === first.run.leading?.checker ? stepLines(options.stepsOf?.(first.run)[0]) : undefined;
-    const message = readable(withoutHeadline(first.message, headline(report)), { lines: true });
-    lines.push(
-      '',
-      `  ${colors.red(`seed ${first.run.seed}, ${readable(by)}`)}`,
-      ...(steps ?? brief(message, charsShown(MESSAGE_CHARS_MAX, options)).match(/.+/g) ?? []).map((line) => `    ${line}`),
-      ...failedNodeLines(first.run).map((line) => `    ${readable(line, { lines: true })}`),
-      ...adviceLines(first.run.leading && leadAsFinding(first.run.leading)),
-      '',
-      ...testedLines(report, [], options, [first.run]),
-      ...(first.run.dir === undefined || first.run.noReport === true
-        ? []
-        : [`  report      ${colors.underline(readable(join(first.run.dir, 'report.html')))}`]),
-      `  again       ${colors.bold(readable(first.run.reproduce))}`,
-      ...realReplayLine(first.run, colors),
-    );
-  }
-  lines.push(...otherLines(report));
-  const limits = limitLines(report.gate ?? [], colors);
-  if (limits.length > 0) lines.push('', ...limits);
-  if (report.unkeptCount > 0)
-    lines.push('', `  ${plural(report.unkeptCount, 'more failing run')} without a folder; run the seeds again to see them`);
-  if (report.page !== undefined) lines.push('', pageLine(report.page, colors));
-  return `${lines.join('\n')}\n`;
+  return `${(report.outcome === 'violation' ? fitScreen(parts, options) : allLines(parts)).join('\n')}\n`;
+}
+
+/** What the campaign itself knows of its first failing seed. */
+function textOfFirst({ run, message, finding }: NonNullable<CampaignReport['first']>, title: string, chars: number): string[] {
+  const text = brief(readable(withoutHeadline(message, title), { lines: true }), chars);
+  return [
+    ...(finding === undefined ? [`seed ${run.seed}, broken`] : []),
+    ...(text.match(/.+/g) ?? []),
+    ...failedNodeLines(run).map((line) => readable(line, { lines: true })),
+  ];
 }
 
 function headline(report: CampaignReport): string {
@@ -168,7 +155,6 @@ function otherLines({ others, first, violationCount }: CampaignReport): string[]
   if (others.length === 0) return [];
   const left = violationCount - others.length - (first?.finding === undefined ? 0 : 1);
   return [
-    '',
     '  other violations',
     ...others.map(({ seed, headline: what, dir }) => {
       const where = dir === undefined ? '' : `  ${readable(dir)}`;
@@ -192,8 +178,13 @@ function faultLines(faults: readonly FaultTally[], { verbose }: TerminalOptions)
   if (verbose !== true || faults.length === 0) {
     const total = (state: 'inForce' | 'idle' | 'merged' | 'missing'): number => faults.reduce((sum, each) => sum + each[state], 0);
     const never = faults.flatMap(({ kind, inForce }) => (inForce === 0 ? [kind] : []));
-    const states = describeFaultStates(total('inForce'), { idle: total('idle'), merged: total('merged'), missing: total('missing') });
-    return [`  faults      ${states}${never.length === 0 ? '' : `; never active: ${readable(never.join(', '))}`}`];
+    const states = describeFaultStates({
+      inForce: total('inForce'),
+      idle: total('idle'),
+      merged: total('merged'),
+      missing: total('missing'),
+    });
+    return [`  faults      ${states}${never.length === 0 ? '' : `; no effect in any seed: ${readable(never.join(', '))}`}`];
   }
   const width = Math.max(...faults.map(({ kind }) => kind.length));
   const row = (name: string, cells: readonly string[]): string => `  ${name}  ${cells.map((cell) => cell.padStart(8)).join('  ')}`;

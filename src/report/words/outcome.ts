@@ -13,6 +13,7 @@ import {
   plural,
   type RunVerdict,
   readable,
+  type Starvation,
   whyUndecided,
 } from '../../core/index.ts';
 import {
@@ -24,6 +25,7 @@ import {
   levelsOf,
   outlineOf,
 } from '../../findings/index.ts';
+import { countFaultStates, describeEffectiveFaults } from './faults.ts';
 import { causeOfFailure, explainFailure } from './readable.ts';
 import { describeUnchecked } from './rules.ts';
 import { whySkipped } from './scenarios.ts';
@@ -99,7 +101,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
     keptRules ? `The nodes violated no rule: ${plural(rules.length, 'rule')} checked, ${plural(times, 'time')} in all.` : undefined,
     ...unchecked.map((line) => `Not checked: ${line}.`),
     `${capitalize(plural(verdict.ops.ok, 'operation'))} succeeded, ${formatCount(verdict.ops.fail)} failed and ${formatCount(verdict.ops.info)} ended unknown, in ${describeDuration(verdict)}${describeFaultsInForce(verdict)}.`,
-    verdict.note === undefined ? undefined : asSentence(verdict.note),
+    ...sentencesOfNote(verdict.note),
   ];
   const [levels] = Object.values(results).flatMap((result) => levelsOf(result) ?? []);
   const plain = results['invariants']?.verdict === 'valid' ? 'The invariants hold' : 'No checker found anything wrong';
@@ -107,7 +109,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const ofChecks = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
   const knownCount = verdict.findings?.filter(isKnown).length ?? 0;
   const headline = knownCount > 0 ? `Nothing but ${plural(knownCount, 'known finding')}` : ofChecks;
-  const { length: faultCount } = scheduledFaults(verdict.faults).filter(({ state }) => state !== 'idle');
+  const faultCount = countFaultStates(verdict.faults).inForce;
   const underFaults = faultCount === 0 ? '' : ` under ${plural(faultCount, 'fault')}`;
   return {
     headline: `${headline}${verdict.faults.length === 0 ? ' without faults' : underFaults}`,
@@ -136,7 +138,7 @@ function explainInconclusive(verdict: RunVerdict): OutcomeText {
   const excused = leadingFinding(verdict.results)?.finding;
   if (excused !== undefined) {
     const headline = `Outside of what the system promises: ${describeFinding(excused)}`;
-    return { headline, lede: [verdict.note ?? [], excused.message].flat().map(asSentence).join(' ') };
+    return { headline, lede: [...sentencesOfNote(verdict.note), asSentence(excused.message)].join(' ') };
   }
   const reasons = Object.entries(verdict.results)
     .filter(([, result]) => whyUndecided(result) !== undefined)
@@ -154,13 +156,13 @@ export function inconclusiveHeadline(reason = 'not everything could be checked')
   return `${notDecided}${brief(first, HEADLINE_REASON_CHARS_MAX)}`;
 }
 
-function describeFaultsInForce(verdict: RunVerdict): string {
-  const faults = scheduledFaults(verdict.faults);
-  if (faults.length === 0) return ', without any fault';
-  const proven = faults.filter(({ state }) => state === 'in-force').length;
-  return proven === faults.length
-    ? `, while ${plural(proven, 'fault')} ${proven === 1 ? 'was' : 'were'} proven to be active`
-    : `, while ${formatCount(proven)} of ${plural(faults.length, 'fault')} were proven to be active`;
+function describeFaultsInForce({ faults }: RunVerdict): string {
+  return faults.length === 0 ? ', without any fault' : `, while ${describeEffectiveFaults(faults)}`;
+}
+
+/** A note has a line for each remark. */
+function sentencesOfNote(note: string | undefined): string[] {
+  return note === undefined ? [] : note.split('\n').map(asSentence);
 }
 
 function asSentence(text: string): string {
@@ -182,6 +184,21 @@ export function describeLoad({ script, ratePerSecond }: LoadPlan): string {
   if (script?.length === 0) return 'no operations';
   if (script !== undefined) return `${plural(script.length, 'operation')}, one by one`;
   return ratePerSecond === 0 ? 'as fast as answers come' : `${plural(ratePerSecond, 'operation')} a second`;
+}
+
+const phaseNames: ReadonlyMap<string, string> = new Map([
+  ['safety', 'load'],
+  ['core', 'majority phase'],
+  ['final-reads', 'final reads'],
+]);
+
+/** The name of a phase in the manual. The history has its key. */
+export function namePhase(phase: string): string {
+  return phaseNames.get(phase) ?? phase;
+}
+
+export function describeStarvation({ duringLoad, afterLoad }: Starvation): string {
+  return [duringLoad, afterLoad].filter((clause) => clause !== undefined).join(', and then ');
 }
 
 /** The name of a checker for people who do not know the checkers. */

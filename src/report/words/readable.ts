@@ -113,9 +113,11 @@ export function explainFailure({
  * named.
  */
 export function failedNodeLines({ failedNodes = [] }: { readonly failedNodes?: readonly FailedNode[] }, linesMax?: number): string[] {
-  return failedNodes.flatMap(({ node, what, lastLines, logFile }) => {
+  return failedNodes.flatMap(({ node, what, lastLines, logFile }, i) => {
     if (lastLines.length === 0) return logFile === undefined ? [] : [`${node} ${what}, and wrote nothing to its log.`];
     const file = logFile === undefined || linesMax !== undefined ? '' : ` (full log: ${logFile})`;
+    const same = failedNodes.slice(0, i).find((other) => other.lastLines.join() === lastLines.join());
+    if (same !== undefined) return [`${node} ${what}. Its log ends like that of ${same.node}${file}.`];
     return [`${node} ${what}. The log of ${node} ends${file}:`, ...lastLines.slice(0, linesMax).map((line) => `  ${line}`)];
   });
 }

@@ -6,11 +6,13 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, w
 import { release, type } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { badInput, defined, messageOf, type Plan, type RunVerdict, variablesOf } from '../../core/index.ts';
+import { leadingFinding } from '../../findings/index.ts';
 import { type BundleVersions, renderIssue } from '../../report/index.ts';
 import { isSecretName, lineShape, noteShape, observationShape, REDACTED, type Shape } from '../../secrets/index.ts';
 import { openRun, type RunReader, readLines, runFiles } from '../../store/index.ts';
 import { parsePlan, readInputFile } from '../../suite/index.ts';
 import { rebuildReport } from '../recheck-run.ts';
+import { nextStepsOf } from '../record/next-steps.ts';
 import { summarize } from '../record/verdict.ts';
 import { stepsOf } from '../record/write-report.ts';
 import { EXTERNAL } from './local-paths.ts';
@@ -45,7 +47,11 @@ export function writeBundle(dir: string, target: string, warn: (warning: string)
   for (const [path, text] of inputs) write(join(target, path), text);
   copyRecord(reader, target, redactor);
   const reproduce = ['npx faultline run plan.json', ...env.map((name) => `--env ${name}`)].join(' ');
-  const verdict: RunVerdict = { ...redactor.verdict(recorded), dir: '.', reproduce };
+  // The reader of a bundle has neither the suite nor the folder that these commands name.
+  const { nextSteps, ...redacted } = redactor.verdict(recorded);
+  const first = leadingFinding(redacted.results)?.finding;
+  const ofBundle = nextSteps && nextStepsOf({ plan: reader.plan, first, dir: '.', scenarioBase: reproduce });
+  const verdict: RunVerdict = { ...redacted, dir: '.', reproduce, ...defined({ nextSteps: ofBundle }) };
   write(join(target, runFiles.verdict), jsonText(verdict));
   // The page embeds compressed data, so it is built again from the redacted files.
   rebuildReport(target);

@@ -83,7 +83,3 @@ export function excuseStarvation<Run extends JudgedRun>(run: Run): Run {
 export function isLivenessFinding(checker: string, { about }: Finding): boolean {
   return checker === 'liveness' || about?.isLiveness === true;
 }
-
-export function describeStarvation({ duringLoad, afterLoad }: Starvation): string {
-  return [duringLoad, afterLoad].filter((clause) => clause !== undefined).join(', and then ');
-}

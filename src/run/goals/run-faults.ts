@@ -27,7 +27,7 @@ import {
 } from '../../nemesis/index.ts';
 import type { CoreResult } from '../phases/core-phase.ts';
 import { faultSupport } from '../plan/expand.ts';
-import { servicesThatFailOver } from '../plan/scenarios.ts';
+import { durabilityOf, servicesThatFailOver } from '../plan/scenarios.ts';
 import type { Activity } from './activity.ts';
 import { unseenLinkGoals } from './cluster-goals.ts';
 import type { LoadCounts } from './load-counts.ts';
@@ -57,6 +57,8 @@ export class RunFaults {
   readonly #executor: Executor;
   #services: readonly ServicePlan[];
   #loadEndedAtMs: Ms | undefined;
+  /** Set when the scenarios are over. */
+  #waitsFor: string | undefined;
   /** Set when the run has ended. */
   #final: { readonly faults: readonly FaultReport[]; readonly core: CoreResult | undefined } | undefined;
 
@@ -80,6 +82,16 @@ export class RunFaults {
   /** Whether a node has not recovered from a fault, so that the final checks must see it as it is. */
   get isStuck(): boolean {
     return this.#executor.stuckNodes !== undefined;
+  }
+
+  /** The scenario that runs now. */
+  get scenario(): string | undefined {
+    return this.#waitsFor === undefined ? this.#runner.playing : undefined;
+  }
+
+  /** What keeps the load from ending, as the end of the sentence "It goes on past the time limit". */
+  get waitsFor(): string {
+    return this.#waitsFor ?? (this.#runner.isInOvertime ? 'for open goals' : 'to finish the scenarios');
   }
 
   /** Calls `done` when the load may end, unless `stop` was called. A step may wait for the load's first message. */
@@ -129,9 +141,8 @@ export class RunFaults {
     const { stuckNodes } = this.#executor;
     const last = this.#options.decisions.toPlan().faults.at(-1);
     if (stuckNodes === undefined || last === undefined) return undefined;
-    const who = stuckNodes.length === 0 ? '' : ` (${stuckNodes.join(', ')} had stopped working)`;
-    const why = `because the system then failed its checks${who}, and a restart could have hidden that`;
-    return [`the faults ended after ${last.id} (${last.kind}), ${why}`];
+    const who = stuckNodes.length === 0 ? 'the system' : stuckNodes.join(', ');
+    return [`stopped injecting faults after ${last.id} (${last.kind}): ${who} did not recover`];
   }
 
   #createView(): RunView {
@@ -145,6 +156,7 @@ export class RunFaults {
       activity,
       counts,
       clusters: servicesThatFailOver({ system, config, nodes, services, workload, support }),
+      isDurable: durabilityOf(system, plan),
       isStuck: () => this.isStuck,
       elapsedMs: () => nowMs() - activity.loadFromMs,
       services: () => this.#services,
@@ -162,10 +174,13 @@ export class RunFaults {
   *#wholeLoad(): Script {
     const { plan, decisions, counts, isDecided } = this.#options;
     yield* chooseFaults(this.#runner, decisions.stored);
+    this.#waitsFor = 'to load the upgraded nodes';
     yield* this.#loadUpgradedNodes();
+    this.#waitsFor = 'to reach limits.minOk';
     // On a slow machine, the time limit may pass before the wanted number of operations has succeeded.
     const { minOk = 0 } = plan.limits;
     yield* waitFor(() => counts.okInSafety >= minOk || isDecided(), LOAD_OVERTIME);
+    this.#waitsFor = 'to send all operations';
     yield* this.#finishScript();
   }
 

@@ -12,7 +12,7 @@ import {
   requiredScriptOf,
 } from '../../core/index.ts';
 import { isAddedTask } from '../../nemesis/index.ts';
-import { formatCount, plural } from '../../report/index.ts';
+import { describeEffectiveFaults, FAULTS_GOAL, formatCount, plural } from '../../report/index.ts';
 import { applicationGoals } from './application-goals.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
@@ -65,9 +65,8 @@ function inForceGoals(faults: readonly FaultReport[]): Goal[] {
   const lacks = faults
     .filter(({ state }) => state === 'missing')
     .map(({ id, kind, reason = 'its effect was not seen' }) => `fault ${id} (${kind}) never became active: ${reason}`);
-  const text = { what: 'every fault becomes active', test: 'planned faults', lack: lacks.join('; ') };
-  const coreCount = faults.filter(({ ofCore }) => ofCore === true).length;
-  const evidence = `${plural(faults.length - coreCount, 'fault')}${coreCount === 0 ? '' : `, and ${coreCount} of the majority phase`}`;
+  const text = { what: FAULTS_GOAL, test: 'planned faults', lack: lacks.join('; ') };
+  const evidence = describeEffectiveFaults(faults);
   return [goal({ ...text, advice: 'Remove the cause, or the fault' }, lacks.length === 0 && evidence)];
 }
 

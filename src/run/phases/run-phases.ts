@@ -99,6 +99,10 @@ export interface PhaseProgress {
   /** Time until the time limit; undefined outside the safety phase, and while open goals prolong it. */
   readonly leftMs: number | undefined;
   readonly faults: readonly string[];
+  /** The scenario that runs now. */
+  readonly scenario?: string | undefined;
+  /** Why the load goes on after its time limit: `for open goals`. */
+  readonly overtime?: string | undefined;
   /** The time limit; undefined if `leftMs` is. */
   readonly totalMs: number | undefined;
   readonly leader: { readonly node: NodeId; readonly epoch: number | undefined } | undefined;
@@ -328,6 +332,8 @@ class Phases implements RunPhases {
       totalMs: leftMs > 0 ? plan.phases.safetyMs : undefined,
       leftMs: leftMs > 0 ? leftMs : undefined,
       faults: this.#nemesis.active(),
+      scenario: this.#phase === 'safety' ? this.#faults.scenario : undefined,
+      overtime: this.#safetyEndsAt !== undefined && leftMs <= 0 ? this.#faults.waitsFor : undefined,
       leader: this.#nemesis.leader(),
       reportsRoles: system.services.some(({ observation }) => observation.observe !== undefined) || readsStatus(system),
     };
@@ -602,7 +608,7 @@ class Phases implements RunPhases {
       remarks.push(`${system.name} does not promise to survive ${outside.join(', ')}: what goes wrong then is no violation`);
     if (this.#lagsOutside > 0)
       remarks.push(
-        `the machine was so busy that the harness stood still ${this.#lagsOutside} times, and perhaps the nodes too. ${system.name} does not promise to survive pauses, so what goes wrong then is no violation`,
+        `the machine was so busy that Faultline stalled ${this.#lagsOutside} times, and perhaps the nodes too. ${system.name} does not promise to survive pauses, so what goes wrong then is no violation`,
       );
     const ofScenarios = this.#faults.verdict(faults, evidence.core);
     this.#done({

@@ -49,6 +49,28 @@ it('does not blame a node whose answers make the client throw', () => {
   });
 });
 
+it('blames a node that stays silent after a single error of the client', () => {
+  let hasThrown = false;
+  const throwingOnce: Change = (system) => ({
+    client(context) {
+      const client = system.client(context);
+      return {
+        attempt(node, operation, identity, done) {
+          const isFinalRead = context.clock.now() > plan.phases.safetyMs + 300;
+          if (node !== 'n2' || !isFinalRead || hasThrown) return client.attempt(node, operation, identity, done);
+          hasThrown = true;
+          context.clock.timer(1, () => done(withThrown({ type: 'error', error: 'internal' }, 'result', oddAnswer)));
+        },
+        abandon: () => client.abandon(),
+        close: () => client.close(),
+      };
+    },
+  });
+  const result = run(killed, failingAt('n2'), throwingOnce);
+  expect(hasThrown).toBe(true);
+  expect(result).toMatchObject({ outcome: 'violation', found: ['no-answer n2'] });
+});
+
 it('still blames another node, which answers nothing', () => {
   expect(run(killed, failingAt('n2', oddAnswer), failingAt('n3'))).toEqual({
     outcome: 'violation',

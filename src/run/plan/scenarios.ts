@@ -110,6 +110,17 @@ function canFailOver({ nodes, hasLeader, takesClients, runs }: ServicePlan, { sy
   return nodes.every((away) => serves(nodes.filter((node) => node !== away)));
 }
 
+/** Undefined if the user's module neither declares nor implies it. */
+export function durabilityOf(system: ResolvedSystem, { system: { from } }: Plan): boolean | undefined {
+  if (promisesDurability(system)) return true;
+  return from === undefined ? false : system.catalog.durable;
+}
+
+/** Whether the user's module is taken to be durable only because one of its checkers implies that. */
+export function isDurabilityAssumed(system: ResolvedSystem, { system: { from } }: Plan): boolean {
+  return from !== undefined && system.catalog.durable === undefined && promisesDurability(system);
+}
+
 function promisesDurability(system: ResolvedSystem): boolean {
   const known = checkersFor(system);
   const isImplied = checkerNames(system.catalog.checkers).some((name) => known.get(name)?.impliesDurability === true);
@@ -123,6 +134,19 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
   const limits = plan.aims?.only === undefined ? plan.limits : { ...plan.limits, minOkDuringFaults: 0, ...entry.limits, maxIdleFaults: 1 };
   const timed = { ...plan, limits, phases: { ...plan.phases, safetyMs } };
   return plan.aims?.hasFailovers === true ? watchingFailovers(timed, entry, system, workload) : timed;
+}
+
+/** The plan with this scenario instead of its faults. System, load and checks stay. Throws bad input for an unknown name. */
+export function withOnlyScenario(plan: Plan & { readonly aims: AimsPlan }, name: string, system: ResolvedSystem): Plan {
+  const aims: AimsPlan = { ...plan.aims, isChecked: true, only: { name, isRequired: true }, added: [] };
+  const safetyMs = neededTimeMs({ ...plan, aims }, system);
+  return {
+    ...plan,
+    faults: [],
+    aims: { ...aims, overtimeMs: Math.max(aims.overtimeMs, safetyMs) },
+    phases: { ...plan.phases, safetyMs },
+    limits: { ...plan.limits, minOkDuringFaults: 0, maxIdleFaults: 1 },
+  };
 }
 
 function neededTimeMs({ aims, phases, system: { config, services } }: Plan, system: ResolvedSystem): Ms {

@@ -43,6 +43,7 @@ import { LoadCounter } from '../goals/load-counts.ts';
 import { runGoals } from '../goals/run-goals.ts';
 import { isUnavailable } from '../phases/core-phase.ts';
 import type { RunPhasesResult } from '../phases/run-phases.ts';
+import { isDurabilityAssumed } from '../plan/scenarios.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { type AskGate, buildVerdict, summarize } from './verdict.ts';
 import { buildReport } from './write-report.ts';
@@ -82,6 +83,7 @@ interface EndedRun {
   readonly restarts?: RunSummary['restarts'];
   /** The command that repeats the run. */
   readonly reproduce: string;
+  readonly scenarioBase?: string | undefined;
   /** Called when the run has been checked. */
   readonly askGate?: AskGate | undefined;
   /** Absent for a simulated run. */
@@ -234,15 +236,17 @@ export class RunRecord {
    * checkers are kept.
    */
   conclude({ outcome, askGate, isBrief, logTimeOf, ...ended }: EndedRun): RunVerdict {
-    const { writer, secrets } = this.#options;
+    const { writer, secrets, system } = this.#options;
     const plan = this.#executedPlan();
     const { faults, interrupted } = outcome;
-    const remarks = [...outcome.remarks, ...this.#logRemarks];
+    // What the system itself has logged tells most.
+    const remarks = [...this.#logRemarks, ...outcome.remarks];
     const verdictWith = (broken: Error | undefined): RunVerdict => {
       const verdict = buildVerdict({
         ...{ plan, startedAt: this.#startedAt, history: this.history, faults, goals: this.#goals, remarks, ...ended },
         scenarios: this.#scenarios,
         statuses: this.statuses,
+        isDurabilityAssumed: system !== undefined && isDurabilityAssumed(system, plan),
         ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
         isReadOnly: readOnlyOperations(plan, this.#options.workload),
       });

@@ -18,6 +18,7 @@ import {
   type RunFigures,
   type RunSummary,
   type RunVerdict,
+  restartsNodes,
   SometimesCounts,
   unmatchedKnown,
   whyUndecided,
@@ -37,9 +38,10 @@ import {
   unseenSyncRemarks,
   withCircumstances,
 } from '../../findings/index.ts';
-import { checkerFigures, explainOutcome } from '../../report/index.ts';
-import { describeStarvation, excuseStarvation } from '../checks/starvation.ts';
+import { checkerFigures, describeStarvation, explainOutcome } from '../../report/index.ts';
+import { excuseStarvation } from '../checks/starvation.ts';
 import { type IsReadOnly, measureRun } from './figures.ts';
+import { nextStepsOf } from './next-steps.ts';
 
 interface VerdictInput {
   readonly plan: Plan;
@@ -57,7 +59,10 @@ interface VerdictInput {
   readonly goals?: RunSummary['goals'] | undefined;
   readonly scenarios?: RunSummary['scenarios'] | undefined;
   readonly statuses?: StatusLog;
+  readonly isDurabilityAssumed?: boolean;
   readonly reproduce: string;
+  /** See `nextStepsOf`. */
+  readonly scenarioBase?: string | undefined;
   readonly remarks: readonly string[];
   /** Only for real processes, if the machine reports it. */
   readonly cpu?: CpuUse | undefined;
@@ -86,7 +91,10 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
   const failedNodes = collectFailedNodes(results, notStarted);
   const outcome = outcomeWith(results, isExcused, input);
-  const added = [...unseenSyncRemarks(leadingFinding(results)?.finding, input.faults)];
+  const first = leadingFinding(results)?.finding;
+  const { dir, scenarioBase } = input;
+  const nextSteps = outcome === 'violation' ? nextStepsOf({ plan, first, dir, scenarioBase }) : undefined;
+  const added = [...unseenSyncRemarks(first, input.faults), ...durabilityRemarks(first, input)];
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
   }
@@ -98,7 +106,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     build: plan.build,
     startedAt: input.startedAt.toISOString(),
     durationMs: input.durationMs,
-    ...defined({ wallMs: input.wallMs, dir: input.dir }),
+    ...defined({ wallMs: input.wallMs, dir }),
     seed: plan.seed,
     outcome,
     checkers: Object.fromEntries(
@@ -108,12 +116,13 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     faults: input.faults,
     ...defined({ goals: input.goals, scenarios: input.scenarios, onlyScenario: plan.aims?.only }),
     reproduce: input.reproduce,
+    ...defined({ nextSteps }),
     results,
     ...listFindings(results, outcome, input),
     ...defined({ reason, starvation }),
     ...(broken === undefined ? {} : { code: broken instanceof FaultlineError ? broken.code : 'harness-failed' }),
     ...(failedNodes.length === 0 ? {} : { failedNodes }),
-    ...(remarks.length === 0 ? {} : { note: remarks.join('; ') }),
+    ...(remarks.length === 0 ? {} : { note: remarks.join('\n') }),
     // An interrupted load is incomplete, so it has no figures.
     ...(reason === undefined ? { figures: figuresOf(input, results) } : {}),
     ...defined({
@@ -124,6 +133,19 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
       sometimes: input.sometimes,
     }),
   };
+}
+
+/** The author of a system that lives in memory may not know why all its nodes were stopped before the first finding. */
+function durabilityRemarks(first: Finding | undefined, { isDurabilityAssumed, faults, plan }: VerdictInput): string[] {
+  const foundAtMs = first?.when?.toMs;
+  if (isDurabilityAssumed !== true || foundAtMs === undefined || plan.aims?.scenarioFaults?.includes('kill-all') !== true) return [];
+  const outage = faults.find(
+    ({ kind, target, beganAtMs = Infinity }) => restartsNodes(kind) && target.length === plan.system.nodes.length && beganAtMs <= foundAtMs,
+  );
+  if (outage === undefined) return [];
+  return [
+    `${outage.id} stopped all nodes, because a checker implies \`durable: true\`. If the data is only in memory, declare \`durable: false\``,
+  ];
 }
 
 /** Findings outside of what the system promises do not count, and are not listed. */
@@ -173,7 +195,7 @@ export function summarize(verdict: RunVerdict): RunSummary {
     faults,
     ...defined({ goals: verdict.goals, scenarios: verdict.scenarios, onlyScenario: verdict.onlyScenario }),
     reproduce,
-    ...defined({ note }),
+    ...defined({ nextSteps: verdict.nextSteps, note }),
     plan,
     durationMs,
     headline,

@@ -32,7 +32,7 @@ export interface Outage {
 export const dependencyStall: FullScenario<Outage> = {
   name: 'dependency-stall',
   description:
-    'A service that others call stalls: first connection by connection, each at another statement, and then completely. That lasts about twice as long as the callers wait, and from half to all of a bound that the time limit sets. The longer stalls also come while no client calls.',
+    'A service that others call stalls: first connection by connection, each at another statement, and then completely. That lasts about twice as long as the callers wait, but at least half of its bound and at most all of it. The bound is 5.5 s. Time limits of 2, 10 and 30 minutes add stalls with bounds of 31, 65 and 130 s, and a simulation always has the first of those. The longer stalls also come while no client calls.',
   uses: ['partition'],
   usesAnyFault: true,
   places: (view) => outagesWith('partition', view),

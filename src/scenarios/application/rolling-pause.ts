@@ -21,7 +21,7 @@ interface Place {
 export const rollingPause: FullScenario<Place> = {
   name: 'rolling-pause',
   description:
-    'If the replicas of a service without a leader dial another service, one of them may hold a lock or lease there. To meet that holder, a pause moves on to the next replica, and then once more.',
+    'If the replicas of a service without a leader dial another service, one of them may hold a lock or lease there. To hit the holder, the scenario pauses up to three replicas in turn.',
   uses: ['pause'],
 
   places(view) {

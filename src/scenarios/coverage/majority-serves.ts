@@ -28,7 +28,7 @@ export const majorityServes: FullScenario<string> = {
     const { stops, outcome } = view.majorityPhase();
     if (!view.promisesService || view.spareNodes.length === 0 || outcome === 'unavailable') return undefined;
     const whyNotServed =
-      outcome === 'failed' ? 'the majority did not serve' : 'the majority phase was left out, because a node had not recovered';
+      outcome === 'failed' ? 'the majority did not serve' : 'the majority was never asked to serve, because a node had not recovered';
     const hasStops = stops.length > 0;
     const place = view.services.map(({ name }) => name).join(', ');
     const text = {

@@ -4,9 +4,6 @@ import { labelWithLoad } from '../evidence.ts';
 import { takeAway } from '../faults.ts';
 import { ADVICE_IF_EMPTY } from './disk-with-data.ts';
 
-export const ADVICE_IF_NOT_DURABLE =
-  'If writes are on disk, declare `durable: true`; with a suite or --nemesis, add kill-all and power-cut-all';
-
 type Kind = 'kill' | 'power-cut';
 
 export const totalOutage: FullScenario<Kind> = {
@@ -51,5 +48,13 @@ export const totalOutage: FullScenario<Kind> = {
 function adviceFor(kind: Kind, view: FullScenarioView): string {
   if (view.allows(`${kind}-all`)) return 'Raise the time limit';
   if (view.allows('kill-all')) return 'Use --world namespaces; if you name the faults, also add power-cut-all';
-  return ADVICE_IF_NOT_DURABLE;
+  return adviceForTotalOutage(view);
+}
+
+/** For a run whose faults never stop all nodes at once. */
+export function adviceForTotalOutage({ isDurable }: FullScenarioView): string {
+  if (isDurable === undefined)
+    return 'If writes are on disk, declare `durable: true`; with a suite or --nemesis, add kill-all and power-cut-all';
+  if (isDurable) return 'Add kill-all and power-cut-all to the faults';
+  return 'The system does not promise to keep its writes if all nodes stop. To try that anyway, add kill-all and power-cut-all to the faults';
 }

@@ -8,6 +8,7 @@ import type { RunFlags } from '../../options/options.ts';
 import { type PlannedCampaign, planCampaign, readEnvironment } from '../../options/plan-runs.ts';
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { canFold } from '../../output/job-log.ts';
+import { missedBugHint } from '../../output/missed-bug.ts';
 import { withProgress } from '../../output/progress.ts';
 import { campaignReporters, outputForPeople, parseReporters, type Reporter, textsOfRuns } from '../../output/reporters.ts';
 import { createRunView } from '../../output/run-view.ts';
@@ -15,10 +16,12 @@ import { createRunView } from '../../output/run-view.ts';
 export async function run(paths: readonly string[], flags: RunFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
   const environment = readEnvironment(flags.env);
-  return runPlanned(await planCampaign(paths, flags, environment), flags, reporters, environment);
+  const planned = await planCampaign(paths, flags, environment);
+  return runPlanned(planned, { stopOnViolation: false, ...flags }, reporters, environment);
 }
 
-type CampaignFlags = Pick<RunFlags, 'results' | 'keepRunning' | 'stopOnViolation' | 'bail' | 'open' | 'verbose' | 'jobs'>;
+type CampaignFlags = Pick<RunFlags, 'results' | 'keepRunning' | 'stopOnViolation' | 'bail' | 'open' | 'verbose' | 'jobs'> &
+  Partial<Pick<RunFlags, 'bug'>>;
 
 /** Runs a campaign, reports it, and returns the exit code. `ended` is called after each run, when its folder is complete. */
 export async function runPlanned(
@@ -41,7 +44,16 @@ export async function runPlanned(
   const output = new CampaignOutput({ kind: 'run', ...planned }, flags, reporters);
   return await withProgress(async (progress) => {
     const isParallel = jobs !== undefined;
-    const view = createRunView(progress, { verdicts: people, verbose: flags.verbose, isSummarized, isParallel, budgetMs, plans });
+    const advisesStop = flags.stopOnViolation === false && planned.gated.every(({ expect }) => expect === undefined);
+    const view = createRunView(progress, {
+      verdicts: people,
+      verbose: flags.verbose,
+      isSummarized,
+      isParallel,
+      budgetMs,
+      plans,
+      advisesStop,
+    });
     const result = await runCampaign({
       runs: planned.runs,
       ...defined({ more, budgetMs, jobs }),
@@ -68,7 +80,7 @@ export async function runPlanned(
       if (planned.newBaselines.length > 0) people.write(`${saveBaselines(planned, document.summary)}\n`);
       const ofRuns = textsOfRuns(document, flags.verbose, true);
       return {
-        summary: isSummarized ? ofRuns.summary : undefined,
+        summary: (isSummarized ? (ofRuns.summary ?? '') : '') + missedBugHint(flags.bug ?? [], document.summary),
         fileText: () => [view.verdictTexts(), ...(hasOverallResult ? [ofRuns.fileText()] : [])].join('\n'),
       };
     });

@@ -6,13 +6,14 @@ import { type CampaignReport, formatCampaign, oneLine, quote, readable, simProgr
 import { busyJobsOf } from '../../../run/index.ts';
 import { countSeeds } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
-import { measureAnew, partOf, patternOf, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
+import { measureAnew, partOf, patternOf, scenarioBaseOf, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
 import { narrowedTo, narrowsToOne } from '../../options/scenario-entries.ts';
 import { rerunTemplate } from '../../options/shard.ts';
 import { markOldBaselines, simStrategiesOf, strategyOf } from '../../options/strategies.ts';
 import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, subjectOf } from '../../options/subject.ts';
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { withRelativeDir } from '../../output/job-log.ts';
+import { missedBugHint } from '../../output/missed-bug.ts';
 import { type Progress, withProgress } from '../../output/progress.ts';
 import { campaignReporters, parseReporters, textsOf } from '../../output/reporters.ts';
 import { campaignSeeds, drawFirstSeed, seedsToRun } from './seeds.ts';
@@ -37,6 +38,13 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     const explore = strategyOfSeed(strategies, seed);
     const same = { ...narrowedTo(entry, flags), ...(explore !== strategyOf(entry, flags) && { explore }) };
     return reproduceSeed(suite, same, seed, isSingle ? undefined : patternOf({ entry, seed }));
+  };
+  const scenarioBase = (seed: number, index: number): string | undefined => {
+    const entry = entries[index];
+    const strategies = strategy[index];
+    if (entry === undefined || strategies === undefined) return undefined;
+    const job = { entry, seed, explore: strategyOfSeed(strategies, seed) };
+    return scenarioBaseOf(suite === undefined ? [] : [suite], { ...flags, world: 'simulated' }, subject.entries, job, 'simulated');
   };
   const gated = gatedEntries(entries, {
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
@@ -71,6 +79,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
       violationsMax,
       listRuns: shard !== undefined || reporters.some(({ name }) => name !== 'text'),
       reproduce,
+      scenarioBase,
       signal: progress.signal,
       observer: showSeeds(progress),
     }),
@@ -79,7 +88,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const hasPage = result.report.seedCount > 1 && (shard !== undefined || hasFolders);
   return await output.end(result, hasPage, ({ page }) => {
     const shown = withRelativeDirs({ ...result.report, ...defined({ page }) });
-    return textsOf((options) => formatCampaign(shown, options), flags.verbose);
+    return textsOf((options) => formatCampaign(shown, options) + missedBugHint(flags.bug, shown), flags.verbose);
   });
 }
 

@@ -1,0 +1,132 @@
+/**
+ * Fits a violation on one screen, so that its headline is still visible at the prompt. The output is a list of blocks. In the order of
+ * their importance, each first gets the rows that it needs most, and then those that are left.
+ */
+import { labeled, type TerminalOptions } from './progress.ts';
+import { countRows, cutLine } from './wrap.ts';
+
+export const SCREEN_COLUMNS = 100;
+/** Of 40 rows, the prompt takes one, and the closing line of a system's own command two. */
+export const SCREEN_ROWS = 37;
+
+interface Share {
+  /** The rows that it gets before any less important block gets one. */
+  readonly first: number;
+  readonly most: number;
+  /** Default: `most`. */
+  readonly ofEachLine?: number;
+  /** A part of such a line would be useless, or wrong if it is copied. */
+  readonly hasWholeLines?: true;
+}
+
+type BlockKind =
+  | 'headline'
+  | 'command'
+  | 'when'
+  | 'message'
+  | 'steps'
+  | 'log'
+  | 'advice'
+  | 'otherKinds'
+  | 'count'
+  | 'limits'
+  | 'known'
+  | 'notes'
+  | 'otherRun'
+  | 'entries'
+  | 'otherCommand'
+  | 'detail';
+
+/** The most important first. */
+const shares: Readonly<Record<BlockKind, Share>> = {
+  headline: { first: 3, most: 5 },
+  command: { first: 4, most: 4, hasWholeLines: true },
+  when: { first: 3, most: 7, ofEachLine: 3 },
+  message: { first: 3, most: 14, ofEachLine: 6 },
+  steps: { first: 13, most: 24, ofEachLine: 3 },
+  log: { first: 14, most: 20, ofEachLine: 3 },
+  advice: { first: 4, most: 6, ofEachLine: 3 },
+  otherKinds: { first: 2, most: 6, ofEachLine: 2 },
+  count: { first: 2, most: 2 },
+  limits: { first: 6, most: 12, ofEachLine: 3 },
+  known: { first: 2, most: 8, ofEachLine: 2 },
+  notes: { first: 2, most: 8, ofEachLine: 2 },
+  otherRun: { first: 4, most: 4, hasWholeLines: true },
+  entries: { first: 3, most: 5, hasWholeLines: true },
+  otherCommand: { first: 0, most: 4, hasWholeLines: true },
+  detail: { first: 0, most: 14, ofEachLine: 3 },
+};
+
+export interface Block {
+  readonly kind: BlockKind;
+  readonly lines: readonly string[];
+}
+
+/** An empty line between blocks. */
+export const gap = 'gap';
+
+export type Part = Block | typeof gap;
+
+/** A text may have several lines. */
+export function block(kind: BlockKind, texts: readonly string[]): Block {
+  return { kind, lines: texts.flatMap((text) => text.split('\n')) };
+}
+
+/** All lines, however many they are. */
+export function allLines(parts: readonly Part[]): string[] {
+  return joinParts(parts, ({ lines }) => lines);
+}
+
+/** The lines that fit on the screen, and one that says so if something is left out. `--verbose` has no bound. */
+export function fitScreen(parts: readonly Part[], { verbose }: TerminalOptions): string[] {
+  if (verbose === true) return allLines(parts);
+  const kinds = Object.keys(shares);
+  const blocks = parts.filter((part) => part !== gap).sort((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind));
+  const shown = new Map<Block, readonly string[]>();
+  const shownLines = (): string[] => joinParts(parts, (each) => shown.get(each) ?? []);
+  const rowsMax = SCREEN_ROWS - leftOutLine.length;
+  for (const round of ['first', 'most'] as const) {
+    for (const each of blocks) {
+      const before = shown.get(each) ?? [];
+      // Stands in for the block, so that the gap before it is counted.
+      shown.set(each, ['']);
+      const room = rowsMax - rowsOf(shownLines()) + 1;
+      const lines = firstRows(each, Math.min(room, shares[each.kind][round]));
+      shown.set(each, rowsOf(lines) >= rowsOf(before) ? lines : before);
+    }
+  }
+  const isWhole = blocks.every((each) => shown.get(each)?.join() === each.lines.join());
+  return isWhole ? shownLines() : [...shownLines(), ...leftOutLine];
+}
+
+const leftOutLine = labeled('more', ['--verbose prints what is left out here']);
+
+function firstRows({ kind, lines }: Block, rowCount: number): string[] {
+  const { most, ofEachLine = most, hasWholeLines } = shares[kind];
+  const taken: string[] = [];
+  for (const line of lines) {
+    const room = Math.min(ofEachLine, rowCount - rowsOf(taken));
+    if (room <= 0 || (hasWholeLines && rowsOf([line]) > room)) break;
+    taken.push(cutLine(line, room, SCREEN_COLUMNS));
+  }
+  // The first of such lines only introduces the others.
+  return hasWholeLines && taken.length === 1 && lines.length > 1 ? [] : taken;
+}
+
+function rowsOf(lines: readonly string[]): number {
+  return lines.reduce((sum, line) => sum + countRows(line, SCREEN_COLUMNS), 0);
+}
+
+/** A gap counts only between lines, and only once. */
+function joinParts(parts: readonly Part[], linesOf: (block: Block) => readonly string[]): string[] {
+  const joined: string[] = [];
+  let isAfterGap = false;
+  for (const part of parts) {
+    const lines = part === gap ? [] : linesOf(part);
+    if (part === gap) isAfterGap = true;
+    if (lines.length === 0) continue;
+    joined.push(...(isAfterGap ? [''] : []), ...lines);
+    isAfterGap = false;
+  }
+  return joined;
+}

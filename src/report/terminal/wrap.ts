@@ -1,0 +1,73 @@
+/** Lines as the rows of a terminal: how many they take, and where they break. Colour codes take no columns. */
+
+const LABEL_COLUMNS = 14;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes begin with one.
+const colorCodes = /\u001b\[\d+m/g;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes begin with one.
+const codesAndCharacters = /\u001b\[\d+m|./gsu;
+/** Characters that may take two columns. A few narrow ones among them only make a line break early. */
+const wideCharacters = /[\u1100-\u115f\u2e80-\u{10ffff}]|\p{Emoji_Presentation}/gu;
+/** A terminal breaks these lines itself, so that they can be copied whole: commands, and entries of `known`. */
+const toBeCopied = /^ +(?:[a-z ]{12})?(?:npx faultline |\{ checker: )/;
+
+/** Breaks the lines of a text between words. */
+export function wrapText(text: string, width: number): string {
+  return text
+    .split('\n')
+    .flatMap((line) => wrapLine(line, width))
+    .join('\n');
+}
+
+/** The rows that `wrapText` gives the line on a terminal of this width. A word that is longer than a row takes several. */
+export function countRows(line: string, width: number): number {
+  return wrapLine(line, width).reduce((sum, row) => sum + rowsOfUnbroken(row, width), 0);
+}
+
+/** As much of the line as fits into these rows. If something is left out, it ends with an ellipsis. */
+export function cutLine(line: string, rowCount: number, width: number): string {
+  if (countRows(line, width) <= rowCount) return line;
+  const characters = (line.match(codesAndCharacters) ?? []).slice(0, rowCount * width);
+  const reset = line.includes('\u001b') ? '\u001b[0m' : '';
+  for (;;) {
+    // A long word is cut within, because it may be all that the line has.
+    const lastSpace = characters.lastIndexOf(' ');
+    const isWordShort = characters.length - lastSpace < width / 4;
+    characters.length = Math.max(0, isWordShort ? lastSpace : characters.length - 1);
+    const cut = `${characters.join('')}…${reset}`;
+    if (characters.length === 0 || countRows(cut, width) <= rowCount) return cut;
+  }
+}
+
+function wrapLine(withTabs: string, width: number): string[] {
+  const line = withTabs.replaceAll('\t', '  ');
+  const plain = line.replace(colorCodes, '');
+  if (widthOf(plain) <= width || toBeCopied.test(plain)) return [line];
+  const indent = ' '.repeat(Math.min(hangingIndentOf(plain), Math.floor(width / 2)));
+  const rows: string[] = [];
+  let row = '';
+  for (const word of line.match(/ *[^ ]+/g) ?? []) {
+    if (widthOf(row) > indent.length && widthOf(row + word) > width) {
+      rows.push(row);
+      row = indent + word.trimStart();
+    } else row += word;
+  }
+  return [...rows, row];
+}
+
+/** Further rows begin below the text that follows a label or the number of a step. */
+function hangingIndentOf(plain: string): number {
+  if (/^ {2}(?:[a-z]+(?: [a-z]+)? {2,}|not checked |usual cause )/.exec(plain)?.[0].length === LABEL_COLUMNS) return LABEL_COLUMNS;
+  return Math.max(2, /^ *(?:\d+\. )?/.exec(plain)?.[0].length ?? 0);
+}
+
+/** A wide character that does not fit into the last column moves to the next row. */
+function rowsOfUnbroken(row: string, width: number): number {
+  const columns = widthOf(row);
+  if (columns <= width) return 1;
+  return Math.ceil(columns / (row.search(wideCharacters) === -1 ? width : width - 1));
+}
+
+function widthOf(text: string): number {
+  const plain = text.replace(colorCodes, '');
+  return plain.replace(wideCharacters, '  ').length;
+}

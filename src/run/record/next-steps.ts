@@ -1,0 +1,60 @@
+/** The commands with which every output ends a violation: its scenario alone, and `shrink`. */
+import { join, relative } from 'node:path';
+import { defined, type Finding, type NextSteps, type Plan, type RunSummary } from '../../core/index.ts';
+import { quote } from '../../report/index.ts';
+import { runFiles } from '../../store/index.ts';
+
+interface Violation {
+  readonly plan: Plan;
+  readonly first: Finding | undefined;
+  readonly dir: string | undefined;
+  /** A command that tests the same system in the same way if `--scenario` is added. Default: one that runs the stored plan. */
+  readonly scenarioBase: string | undefined;
+}
+
+const SCENARIO_OPTION = ' --scenario ';
+
+/** Undefined if there is no next step. */
+export function nextStepsOf(violation: Violation): NextSteps | undefined {
+  const { plan, first } = violation;
+  const dir = violation.dir === undefined ? undefined : fromHere(violation.dir);
+  const variables = (plan.system.env ?? []).map((name) => ` --env ${quote(name)}`).join('');
+  const base = violation.scenarioBase ?? (dir && `${runPlanIn(dir)}${variables}`);
+  const names = plan.aims?.only === undefined ? (first?.scenarios ?? []).map(({ name }) => name) : [];
+  const scenario = names.length > 0 ? base?.concat(SCENARIO_OPTION, quote(names.join(','))) : undefined;
+  const shrink = dir === undefined || plan.isShrunk === true ? undefined : `${shrinkOf(dir)}${variables}`;
+  return (scenario ?? shrink) === undefined ? undefined : defined({ scenario, shrink, dir });
+}
+
+/** The run, with commands for the folder that it is in now. Results are often copied from the machine that made them. */
+export function withCurrentNextSteps<Run extends Pick<RunSummary, 'dir' | 'nextSteps'>>(run: Run): Run {
+  const before = run.nextSteps?.dir;
+  if (run.dir === undefined || before === undefined) return run;
+  return { ...run, nextSteps: movedTo(fromHere(run.dir), { ...run.nextSteps, dir: before }) };
+}
+
+/** The `scenarioBase` of a stored run. Undefined if it had none, or one that names its folder. */
+export function scenarioBaseOf({ scenario, dir = '' }: NextSteps = {}): string | undefined {
+  if (scenario === undefined || scenario.startsWith(runPlanIn(dir))) return undefined;
+  return scenario.slice(0, scenario.lastIndexOf(SCENARIO_OPTION));
+}
+
+function movedTo(dir: string, steps: NextSteps & { readonly dir: string }): NextSteps {
+  return defined({
+    scenario: steps.scenario?.replace(runPlanIn(steps.dir), () => runPlanIn(dir)),
+    shrink: steps.shrink?.replace(shrinkOf(steps.dir), () => shrinkOf(dir)),
+    dir,
+  });
+}
+
+function runPlanIn(dir: string): string {
+  return `npx faultline run ${quote(join(dir, runFiles.plan))}`;
+}
+
+function shrinkOf(dir: string): string {
+  return `npx faultline shrink ${quote(dir)}`;
+}
+
+function fromHere(dir: string): string {
+  return relative('', dir) || '.';
+}
