@@ -14,7 +14,7 @@ describe('Markdown', () => {
     expect(text).toContain('| ❌ | p99 latency of nightly-kv | 812 ms | at most 500 ms | seed 2 |');
     // What is wrong comes first.
     expect(text.indexOf('seed 2 | inconclusive')).toBeLessThan(text.indexOf('seed 1 | pass'));
-    expect(text).toContain('| ✅ | nightly-kv seed 1 | pass | 2,317 ok, 225 fail, 7 unknown | 1 of 1 active | 23.7 s |');
+    expect(text).toContain('| ✅ | nightly-kv seed 1 | pass | 2,317 ok, 225 fail, 7 unknown | 1 took effect | 23.7 s |');
     expect(text).toContain('```\n# results/a/b/report.html\nnpx faultline run nightly.yaml --seed 2\n```');
   });
 

@@ -46,7 +46,7 @@ import { overviewBlocks } from './overview.ts';
 import { type Colors, charsShown, colorsOf, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 import { scenarioLineFormat } from './scenarios.ts';
 import { allLines, type Block, block, fitScreen, gap, type Part } from './screen.ts';
-import { commandBlocks, storyPartsOfRun } from './violation.ts';
+import { commandBlocks, otherKindsBlock, storyPartsOfRun } from './violation.ts';
 
 /** Limits of the summary. A CI system shows the end of a job's log first, so it is short, whatever the outcome. */
 const REASONS_MAX = 3;
@@ -87,6 +87,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   // These scenarios have their own lines, with the remedies.
   const listed = new Set(summary.runs.flatMap(({ onlyScenario }) => onlyScenario?.name ?? []));
   const goals = summary.goals?.filter(({ scenario = '' }) => !listed.has(scenario)) ?? [];
+  const shown = shownRuns(document);
   const chars = charsShown(SENTENCE_CHARS_MAX, options);
   const otherReasons = reasons.slice(0, REASONS_MAX).filter((reason) => !sentence.endsWith(reason));
   const ofShard = shard === undefined ? '' : ` (shard ${shard})`;
@@ -104,11 +105,12 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
       'count',
       labeled('runs', [`${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${ofShard}`]),
     ),
-    ...testedBlocks({ ...summary, goals }, faults, options, shownRuns(document)),
+    ...testedBlocks({ ...summary, goals }, faults, options, shown),
     block('detail', [...sometimesLine(summary.sometimes, options), ...helpLines(outcome)]),
     block('command', commandForLimit(document, colors)),
     ...(document.rerun ?? []).map((command) => block('command', [`  run missing ${colors.bold(readable(command))}`])),
     block('command', page === undefined ? [] : [pageLine(page, colors)]),
+    ...shown.slice(0, 1).flatMap((run) => commandBlocks(run, options)),
   ];
   return `${(outcome === 'violation' ? fitScreen(parts, options) : allLines(parts)).join('\n')}\n`;
 }
@@ -201,7 +203,8 @@ function findingParts(document: CampaignDocument, colors: Colors, options: Termi
       block('headline', [`  ${title}`, ...labeled('first seen', [seen])]),
       block('notes', labeled('scenario', scenarios)),
       ...storyPartsOfRun(first, textLines(group, first, options), options),
-      ...commandBlocks(first, options).filter(({ kind }) => kind === 'command'),
+      // Those of a violation end the summary.
+      ...(group.state === 'violation' ? [] : commandBlocks(first, options)),
     ];
   });
   if (groups.length <= FINDINGS_MAX) return parts;
@@ -292,7 +295,7 @@ function commandForLimit({ summary: { gate = [], runs, violated } }: CampaignDoc
   const again = isOverAllRuns(failed.limit)
     ? named.reproduce.replace(/ --seed[ =]\S+/, '').replace(/ seed \d+\$'$/, " '")
     : named.reproduce;
-  return [`  run again   ${colors.bold(readable(again))}`];
+  return [`  again       ${colors.bold(readable(again))}`];
 }
 
 /** The overview of a campaign, and how far it went if it has passed. The leading findings of `shown` stand elsewhere. */
@@ -302,9 +305,12 @@ export function testedBlocks(
   options: TerminalOptions,
   shown: readonly RunSummary[] = [],
 ): Block[] {
-  const leading = shown.flatMap(({ findings = [] }) => findings.slice(0, 1).map(keyOfClass));
-  const rows = overviewRows(summary, (finding) => leading.includes(keyOfClass(finding)));
-  if (summary.outcome !== 'pass') return overviewBlocks(rows, options);
+  const [first] = shown;
+  const verdict = first?.outcome === 'violation' ? options.verdictOf?.(first) : undefined;
+  const told = [...(verdict?.findings ?? []), ...shown.flatMap(({ findings = [] }) => findings.slice(0, 1))].map(keyOfClass);
+  const rows = overviewRows(summary, (finding) => told.includes(keyOfClass(finding)));
+  const consequences = verdict === undefined ? [] : [otherKindsBlock(verdict, options)];
+  if (summary.outcome !== 'pass') return [...consequences, ...overviewBlocks(rows, options)];
   const extent = describeExtent(faults, summary.goals);
   const remedies = remediesOf(summary.goals).map((remedy) => readable(remedy));
   return [

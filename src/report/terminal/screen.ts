@@ -82,24 +82,26 @@ export function fitScreen(parts: readonly Part[], { verbose }: TerminalOptions):
   if (verbose === true) return allLines(parts);
   const kinds = Object.keys(shares);
   const blocks = parts.filter((part) => part !== gap).sort((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind));
-  const shown = new Map<Block, readonly string[]>();
-  const shownLines = (): string[] => joinParts(parts, (each) => shown.get(each) ?? []);
-  const rowsMax = SCREEN_ROWS - leftOutLine.length;
+  const shown = new Map([[leftOut, leftOut.lines]]);
+  const linesOf = (each: Block): readonly string[] => shown.get(each) ?? [];
+  // The commands stay at the end.
+  const end = parts.findLastIndex((part) => part !== gap && !['command', 'otherCommand'].includes(part.kind)) + 1;
+  const withNotice = parts.toSpliced(end, 0, leftOut);
   for (const round of ['first', 'most'] as const) {
     for (const each of blocks) {
-      const before = shown.get(each) ?? [];
+      const before = linesOf(each);
       // Stands in for the block, so that the gap before it is counted.
       shown.set(each, ['']);
-      const room = rowsMax - rowsOf(shownLines()) + 1;
+      const room = SCREEN_ROWS - rowsOf(joinParts(withNotice, linesOf)) + 1;
       const lines = firstRows(each, Math.min(room, shares[each.kind][round]));
       shown.set(each, rowsOf(lines) >= rowsOf(before) ? lines : before);
     }
   }
   const isWhole = blocks.every((each) => shown.get(each)?.join() === each.lines.join());
-  return isWhole ? shownLines() : [...shownLines(), ...leftOutLine];
+  return joinParts(isWhole ? parts : withNotice, linesOf);
 }
 
-const leftOutLine = labeled('more', ['--verbose prints what is left out here']);
+const leftOut = block('detail', labeled('more', ['--verbose prints what is left out here']));
 
 function firstRows({ kind, lines }: Block, rowCount: number): string[] {
   const { most, ofEachLine = most, hasWholeLines } = shares[kind];

@@ -102,14 +102,11 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
     ...testedBlocks(report, [], options, first === undefined ? [] : [first.run]),
     block('detail', [...sometimesLine(report.sometimes, options), ...helpLines(report.outcome)]),
     block('detail', labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : [])),
-    ...(first === undefined ? [] : commandBlocks(first.run, options)),
-    gap,
     block('limits', otherLines(report)),
-    gap,
     block('limits', limitLines(report.gate ?? [], colors)),
-    gap,
     block('notes', report.unkeptCount > 0 ? [unkept] : []),
     block('command', report.page === undefined ? [] : [pageLine(report.page, colors)]),
+    ...(first === undefined ? [] : commandBlocks(first.run, options)),
   ];
   return `${(report.outcome === 'violation' ? fitScreen(parts, options) : allLines(parts)).join('\n')}\n`;
 }

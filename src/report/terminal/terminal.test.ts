@@ -22,12 +22,8 @@ describe('the verdict in the terminal', () => {
     expect(text).toMatch(/^VIOLATION {2}Stale read: n2 answered a read of k3 with an old value\n/);
     expect(text).toContain('✗ linearizability  invalid  1 of 8 keys are not linearizable');
     expect(text).not.toContain('performance');
-    expect(text).toContain('5 of 5 active');
+    expect(text).toContain('  faults      5 took effect\n');
     expect(formatVerdict({ ...verdictOf('broken'), faults: [] }, { color: false })).toMatch(/faults +none injected/);
-    const faults = [{ id: 'core-n3', kind: 'kill', target: ['n3'], state: 'in-force', ofCore: true }] as const;
-    expect(formatVerdict({ ...verdictOf('pass'), faults }, { color: false })).toMatch(
-      /faults +none planned, and 1 of the majority phase\n/,
-    );
     expect(text).toContain('results/smoke/20261121T063725.123Z-7/report.html');
     expect(text).toContain('npx faultline run smoke --seed 7 --bug stale-read@n2');
     expect(text.split('\n').length).toBeLessThan(25);
@@ -42,6 +38,26 @@ describe('the verdict in the terminal', () => {
     ],
   ] as const)('begins with the outcome and its explanation: %s', (outcome, expected) => {
     expect(formatVerdict(verdictOf(outcome), { color: false })).toMatch(expected);
+  });
+
+  it('has one count of faults, and tells those without an effect only if verbose', () => {
+    const fault = { id: 'f1', kind: 'kill', target: ['n3'], state: 'in-force' } as const;
+    const faults = [fault, { ...fault, ofCore: true }, { ...fault, state: 'idle' }, { ...fault, state: 'merged' }] as const;
+    const verdict = { ...verdictOf('pass'), faults };
+    expect(formatVerdict(verdict, { color: false })).toMatch(/^PASS .* under 2 faults\n.*\n {2}faults +2 took effect\n/s);
+    expect(formatVerdict(verdict, { verbose: true })).toContain('2 took effect, 1 had no effect, 1 found the target already stopped\n');
+    expect(formatVerdict({ ...verdict, faults: [{ ...fault, state: 'missing' }] })).toContain('none took effect, 1 failed\n');
+  });
+
+  it('gives each thing that was not tested a line', () => {
+    const goals = ['pauses', 'partitions'].map((test) => ({ what: test, test, required: false, advice: '' }));
+    expect(formatVerdict({ ...verdictOf('pass'), goals })).toContain('  not tested  pauses\n              partitions\n');
+  });
+
+  it.each(['pass', 'violation', 'inconclusive'] as const)('says once that the run was starved: %s', (outcome) => {
+    const starved = { ...verdictOf(outcome), starvation: { loadEndMs: 1, duringLoad: 'its load stood still' } };
+    for (const verdict of [starved, { ...starved, note: 'the run was starved: its load stood still' }])
+      expect(formatVerdict(verdict).match(/the run was starved: its load stood still/g)).toHaveLength(1);
   });
 
   it('tells a pass in a few lines, with what limits it, and names rules only if verbose', () => {
@@ -132,7 +148,7 @@ describe('the verdict in the terminal', () => {
     const findings = [early, early, early, early, second, worst];
     const verdict = { ...verdictOf('violation'), results: { a: { verdict: 'invalid', findings } } } as const;
     expect(formatVerdict(verdict, { color: false })).toMatch(
-      /Two led\..*\n {2}finding 2: Election safety\n {2}finding 3: Vote durability[^\n]*\n\n/s,
+      /Two led\..*may be consequences:\n +Election safety\n +Vote durability\n/s,
     );
     const text = formatVerdict(verdict, { color: false, verbose: true });
     expect(text).toMatch(/^VIOLATION {2}Split brain: term 2 had two leaders, n1 and n2\n/);
@@ -151,7 +167,9 @@ describe('the verdict in the terminal', () => {
   it('does not claim that a run with a violation proves nothing', () => {
     const verdict = verdictOf('violation');
     const vacuity = { verdict: 'unknown', reason: 'the run proves nothing: 1 of 1 faults met no traffic', findings: [] } as const;
-    const text = formatVerdict({ ...verdict, results: { ...verdict.results, vacuity } }, { color: false });
+    const results = { ...verdict.results, vacuity };
+    expect(formatVerdict({ ...verdict, results })).not.toContain('too little happened');
+    const text = formatVerdict({ ...verdict, results }, { color: false, verbose: true });
     expect(text).not.toContain('proves nothing');
     expect(text).toMatch(/goals +not met {2}too little happened for a pass: 1 of 1 faults met no traffic/);
     const inconclusive = verdictOf('inconclusive');
@@ -205,8 +223,15 @@ describe('the progress line', () => {
 
   it('has phase, time left, rate, operations, findings, leader and faults', () => {
     expect(progressLine(state, { color: false })).toBe(
-      'safety 7.6 s left  198 ok/s  2,431 ok 12 fail 3 unknown  1 finding  n4 leads term 3  partition n2 | n1',
+      'load 7.6 s left  198 ok/s  2,431 ok 12 fail 3 unknown  1 finding  n4 leads term 3  partition n2 | n1',
     );
+  });
+
+  it('names the scenario, and says why the load goes on after its time limit', () => {
+    const { totalMs: _, ...late } = state;
+    const line = progressLine({ ...late, scenario: 'total-outage', overtime: 'for open goals' }, { color: false });
+    expect(line).toMatch(/^load 12\.4 s {2}past the time limit for open goals {2}total-outage {2}198 ok\/s/);
+    expect(progressLine({ ...late, phase: 'core' }, { color: false })).toMatch(/^majority phase 12\.4 s {2}198/);
   });
 
   it('has "no leader" only for a system with leaders', () => {
@@ -272,7 +297,7 @@ describe('a campaign in the simulation', () => {
       '    two\n    lines',
     ])
       expect(text).toContain(part);
-    expect(text).toContain('  faults      1,234 of 1,236 active, 2 merged\n');
+    expect(text).toContain('  faults      1,234 took effect\n');
     expect(formatCampaign(report, { color: false, verbose: true })).toMatch(/kill +1,234 +0 +2 +0\n/);
     expect(text).toContain('report      results/x/1/report.html\n  again       npx faultline run --world simulated --seed 17');
   });
@@ -312,10 +337,27 @@ describe('the summary over several runs', () => {
     const text = formatRuns(makeCampaign('violation', [{}, stale('k1'), stale('k2'), { outcome: 'violation', expected: true }]), plain);
     expect(text).toMatch(/^VIOLATION {2}Your service gave wrong answers in 2 of 4 runs\n/);
     expect(text).toContain(
-      '\n  Stale read: a read saw an old value\n    first seen  nightly-kv seed 2, and the same in 1 more run\n    Key k1 is wrong.\n    run again   npx faultline run nightly.yaml --seed 2\n',
+      '\n  Stale read: a read saw an old value\n  first seen  nightly-kv seed 2, and the same in 1 more run\n    Key k1 is wrong.\n',
     );
+    expect(text).toMatch(/\n {2}again {7}npx faultline run nightly\.yaml --seed 2\n$/);
     expect(text).not.toContain('Key k2');
     expect(text).toContain('runs        4: 2 with a violation, 1 that found the expected bug, 1 pass\n');
+  });
+
+  it('speaks of wrong answers only if each violation had one', () => {
+    const wrong = { outcome: 'violation', leading: { checker: 'linearizability', rule: 'not-linearizable' } } as const;
+    const unnoticed = { outcome: 'violation', leading: { checker: 'rules', rule: 'truncation' } } as const;
+    const noticed = { ...unnoticed, findings: [{ ...wrong.leading, headline: 'Lost write' }] };
+    expect(formatRuns(makeCampaign('violation', [wrong, unnoticed]), plain)).toContain('violated a guarantee in 2 of 2 runs');
+    expect(formatRuns(makeCampaign('violation', [wrong, noticed]), plain)).toContain('gave wrong answers in 2 of 2 runs');
+  });
+
+  it('only counts the limits that a violation has left unmeasured', () => {
+    const gate = [{ ...limit, state: 'unmeasured', measured: 'nothing', note: 'no run finished' }] as const;
+    const stopped = formatRuns(makeCampaign('violation', [{ outcome: 'violation' }], { gate, violated: 'property' }), plain);
+    expect(stopped).toContain('  - 1 limit not measured\n');
+    expect(stopped).not.toContain('allowed');
+    expect(formatRuns(makeCampaign('inconclusive', [{}], { gate }), plain)).toContain('not measured, at most 500 ms allowed');
   });
 
   it('lists the limits that do not hold with the file that sets them, and counts the others', () => {
@@ -332,7 +374,7 @@ describe('the summary over several runs', () => {
     expect(text).toMatch(/^VIOLATION OF A LIMIT {2}No answer was wrong, but 2 limits of the gate do not hold\n/);
     expect(text).toMatch(/✗ p99 latency +812 ms, at most 500 ms allowed by suites\/nightly\.yaml\n/);
     expect(text).toMatch(/812 ms, at most 2 times the stored 33\.7 ms allowed by base\.json\n {2}- the other limit holds; 1 limit left to/);
-    expect(text).toContain('  run again   npx faultline run nightly.yaml --seed 1\n');
+    expect(text).toContain('  again       npx faultline run nightly.yaml --seed 1\n');
   });
 
   it('has at most 40 lines, including the last log lines of a node', () => {

@@ -84,9 +84,7 @@ function textOf({ outcome }: RunVerdict, parts: readonly Part[], options: Termin
 function detailsOf(verdict: RunVerdict, options: VerdictOptions): Part[] {
   const { outcome, results, ops } = verdict;
   const { verbose = false } = options;
-  const rows = overviewRows(overviewOfRun(verdict));
-  const found = rows.find(({ label }) => label === 'found');
-  const overview = rows.filter((row) => row !== found);
+  const overview = overviewRows(overviewOfRun(verdict), () => true);
   // The effects of a planted bug would look like bugs of the system, so only the report shows them.
   const story = verdict.expected === true ? [] : storyParts(verdict, options);
   const reached = Object.values(verdict.sometimes ?? {});
@@ -95,7 +93,7 @@ function detailsOf(verdict: RunVerdict, options: VerdictOptions): Part[] {
   return [
     ...(story.length > 0 ? story : [block('message', reasonLines(verdict)), block('log', logLines(verdict))]),
     gap,
-    ...(story.length > 0 ? [otherKindsBlock(verdict, found?.lines ?? [], options)] : []),
+    ...(story.length > 0 ? [otherKindsBlock(verdict, options)] : []),
     ...checkerParts(verdict, verbose, colorsOf(options)),
     block('detail', labeled('not checked', outcome === 'pass' ? describeUnchecked(results) : [])),
     block('count', labeled('operations', [`${describeOps(ops)} in ${describeDuration(verdict)}`])),

@@ -1,6 +1,6 @@
 /** The blocks that tell a violation, for the verdict of a run and for the summary of a campaign. */
 import { join } from 'node:path';
-import type { Finding, RunSummary, RunVerdict } from '../../core/index.ts';
+import { type Finding, isKnown, type RunSummary, type RunVerdict } from '../../core/index.ts';
 import {
   describeFinding,
   describeLoss,
@@ -90,14 +90,15 @@ export function logLines(verdict: RunVerdict): string[] {
   return failedNodeLines(verdict).map((line, i) => `  ${readable(i === 0 ? withoutHeadline(line, headline) : line, { lines: true })}`);
 }
 
-/** The kinds of findings that `storyParts` does not tell. `--verbose` explains each. `more`: the headlines of further ones. */
-export function otherKindsBlock(verdict: RunVerdict, more: readonly string[], options: TerminalOptions): Block {
+/** The kinds of findings that `storyParts` does not tell. `--verbose` explains each. */
+export function otherKindsBlock(verdict: RunVerdict, options: TerminalOptions): Block {
   const outline = outlineOf(verdict.results);
   if (outline === undefined) return block('otherKinds', []);
   const kinds = kindsOf(outline);
   const titles = kinds.map(({ finding }) => describeFinding(finding));
   const others = kinds.filter(({ finding }) => finding !== outline.first.finding && finding !== outline.harm?.finding);
-  const further = more.filter((title) => !titles.includes(title));
+  // The same kind may be found in another service.
+  const further = (verdict.findings ?? []).flatMap((each) => (isKnown(each) || titles.includes(each.headline) ? [] : each.headline));
   const count = others.length + further.length;
   if (count === 0) return block('otherKinds', []);
   const lines = others.slice(0, KINDS_SHOWN_MAX).flatMap(({ finding, repeats }) => {

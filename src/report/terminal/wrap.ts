@@ -7,6 +7,8 @@ const colorCodes = /\u001b\[\d+m/g;
 const codesAndCharacters = /\u001b\[\d+m|./gsu;
 /** Characters that may take two columns. A few narrow ones among them only make a line break early. */
 const wideCharacters = /[\u1100-\u115f\u2e80-\u{10ffff}]|\p{Emoji_Presentation}/gu;
+/** A time stays with its unit. */
+const words = / *[^ ]+(?:(?<=\d) m?s\b[^ ]*)?/g;
 /** A terminal breaks these lines itself, so that they can be copied whole: commands, and entries of `known`. */
 const toBeCopied = /^ +(?:[a-z ]{12})?(?:npx faultline |\{ checker: )/;
 
@@ -25,17 +27,22 @@ export function countRows(line: string, width: number): number {
 
 /** As much of the line as fits into these rows. If something is left out, it ends with an ellipsis. */
 export function cutLine(line: string, rowCount: number, width: number): string {
-  if (countRows(line, width) <= rowCount) return line;
-  const characters = (line.match(codesAndCharacters) ?? []).slice(0, rowCount * width);
+  // No row holds more, even with colour codes and spaces at its end. So a huge value costs no time.
+  const charsMax = 2 * rowCount * width;
+  if (line.length <= charsMax && countRows(line, width) <= rowCount) return line;
+  const characters = line.slice(0, charsMax).match(codesAndCharacters) ?? [];
   const reset = line.includes('\u001b') ? '\u001b[0m' : '';
-  for (;;) {
-    // A long word is cut within, because it may be all that the line has.
-    const lastSpace = characters.lastIndexOf(' ');
-    const isWordShort = characters.length - lastSpace < width / 4;
-    characters.length = Math.max(0, isWordShort ? lastSpace : characters.length - 1);
-    const cut = `${characters.join('')}…${reset}`;
-    if (characters.length === 0 || countRows(cut, width) <= rowCount) return cut;
+  const cutAt = (count: number): string => `${characters.slice(0, count).join('')}…${reset}`;
+  let fitting = 0;
+  let tooMany = characters.length;
+  while (tooMany - fitting > 1) {
+    const middle = Math.floor((fitting + tooMany) / 2);
+    if (countRows(cutAt(middle), width) <= rowCount) fitting = middle;
+    else tooMany = middle;
   }
+  // A long word is cut within, because it may be all that the line has.
+  const lastSpace = characters.lastIndexOf(' ', fitting);
+  return cutAt(lastSpace > 0 && fitting - lastSpace < width / 4 ? lastSpace : fitting);
 }
 
 function wrapLine(withTabs: string, width: number): string[] {
@@ -45,7 +52,7 @@ function wrapLine(withTabs: string, width: number): string[] {
   const indent = ' '.repeat(Math.min(hangingIndentOf(plain), Math.floor(width / 2)));
   const rows: string[] = [];
   let row = '';
-  for (const word of line.match(/ *[^ ]+/g) ?? []) {
+  for (const word of line.match(words) ?? []) {
     if (widthOf(row) > indent.length && widthOf(row + word) > width) {
       rows.push(row);
       row = indent + word.trimStart();

@@ -211,7 +211,7 @@ describe('the explanation of an outcome', () => {
     expect(lede).toContain('24 keys');
     expect(lede).toContain('no rule: 2 rules checked, 105 times in all');
     expect(lede).toContain('5,912 operations succeeded');
-    expect(lede).toContain('1 fault was proven to be active');
+    expect(lede).toContain('while 1 fault took effect');
   });
 
   it('does not claim a property that no checker checked', () => {
