@@ -15,9 +15,11 @@ import {
   addTo,
   commonNameIn,
   type FaultKind,
+  type FaultReport,
   type Finding,
   type FindingCause,
   faultKindOf,
+  type HistoryEvent,
   type Json,
   type Link,
   linksCutBy,
@@ -25,16 +27,22 @@ import {
   majorityOf,
   monotonicStartOf,
   type NodeId,
+  type Plan,
   pairOperations,
   placeAmong,
   type Span,
   stateUnder,
   withAllNeeded,
 } from '../core/index.ts';
-import type { RecordOfRun } from './circumstances.ts';
 import { overlap } from './dating.ts';
 import { type MissedWrite, missedWriteOf } from './missed-write.ts';
 import { lossOf } from './power-cuts.ts';
+
+export interface RecordOfFaults {
+  readonly plan: Plan;
+  readonly history: readonly HistoryEvent[];
+  readonly faults: readonly FaultReport[];
+}
 
 interface ActiveFault extends Span {
   readonly id: string;
@@ -45,7 +53,7 @@ interface ActiveFault extends Span {
 }
 
 export class Causes {
-  readonly #record: RecordOfRun;
+  readonly #record: RecordOfFaults;
   readonly #nodes: readonly NodeId[];
   /** In the order in which they began. */
   readonly #faults: readonly ActiveFault[];
@@ -55,7 +63,7 @@ export class Causes {
   readonly #missedWithoutFault: readonly MissedWrite[];
 
   /** The findings must be dated. */
-  constructor(findings: readonly Finding[], record: RecordOfRun) {
+  constructor(findings: readonly Finding[], record: RecordOfFaults) {
     const { plan, history, faults } = record;
     this.#record = record;
     this.#nodes = plan.system.nodes;
@@ -110,7 +118,7 @@ export class Causes {
     return stopped && { clause: `after it ${describeEffect(stopped.kind, 'one')}`, faults: [stopped.id] };
   }
 
-  #causeOfMiss({ isLost, isCertain, write, read }: MissedWrite, { when }: Finding): FindingCause | undefined {
+  #causeOfMiss({ isLost, isCertain, write, read, value }: MissedWrite, { when }: Finding): FindingCause | undefined {
     const { node } = isLost ? write : read;
     if (node === undefined || !isCertain || this.#missedWithoutFault.some((other) => other.isLost === isLost)) return undefined;
     if (isLost) {
@@ -119,7 +127,9 @@ export class Causes {
       );
       if (partition !== undefined) return this.#causeBy('while', partition, node);
       const restart = this.#soleRestart(node, { fromMs: when?.fromMs ?? write.toMs, toMs: read.toMs });
-      return restart && this.#causeBy('before', restart, node);
+      // Only the final reads show that an element is gone, so its loss is not dated well enough to suspect any restart.
+      if (restart === undefined || (value === undefined && !hasRemoved(restart, node))) return undefined;
+      return this.#causeBy('before', restart, node);
     }
     const acknowledged = { fromMs: write.toMs, toMs: write.toMs };
     const [barrier] = this.#faults

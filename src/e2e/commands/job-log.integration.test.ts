@@ -53,7 +53,7 @@ function sentencesIn(lines: readonly string[]): string[] {
   return lines.flatMap((line) => line.match(/\S[^.]{20,}\.(?= |$)/g) ?? []);
 }
 
-const command = /run again {3}npx faultline run jobs\.yaml --world simulated --seed 1 --grep '\^jobs-bad seed 1\$'/;
+const command = /again {7}npx faultline run jobs\.yaml --world simulated --seed 1 --grep '\^jobs-bad seed 1\$'/;
 
 describe.each([
   ['GitHub', 'github', { CI: 'true', GITHUB_ACTIONS: 'true' }],
@@ -98,7 +98,7 @@ describe.each([
     const summary = log.lines.slice(from);
     expect(from).toBeGreaterThan(0);
     expect(summary[2]).toMatch(/^ {2}.* (an old value|an acknowledged write)/);
-    expect(summary[3]).toBe('    first seen  jobs-bad seed 1');
+    expect(summary[3]).toBe('  first seen  jobs-bad seed 1');
     expect(summary.filter((line) => command.test(line))).toHaveLength(1);
     expect(summary.slice(-10)).toEqual([
       '  - 5 limits hold',

@@ -8,8 +8,12 @@ const FINDINGS_MAX = 12;
 
 export function overviewBlocks(rows: readonly OverviewRow[], { verbose = false }: TerminalOptions): Block[] {
   return rows.map(({ label, lines: all }) => {
-    // One item for each line.
-    const lines = (label === 'not tested' ? all.flatMap((line) => line.split('; ')) : all).map((line) => readable(oneLine(line)));
+    const lines = all.map((line) => readable(oneLine(line)));
+    if (label === 'not tested')
+      return block(
+        'notes',
+        itemsOf(lines).flatMap((item) => labeled(label, [item])),
+      );
     if (label === 'known' || label === 'may hide') return block('known', labeled(label, lines));
     if (label === 'to accept') {
       return block(
@@ -21,4 +25,9 @@ export function overviewBlocks(rows: readonly OverviewRow[], { verbose = false }
     const more = shown.length < lines.length ? [`and ${plural(lines.length - shown.length, 'more line')} with --verbose`] : [];
     return block(label === 'found' ? 'otherKinds' : 'notes', labeled(label === 'found' ? 'also found' : label, [...shown, ...more]));
   });
+}
+
+/** Each gets a line with the label, so that a search of a log finds it. */
+function itemsOf(lists: readonly string[]): string[] {
+  return lists.flatMap((list) => list.split('; '));
 }

@@ -19,13 +19,20 @@ function rowCountOf(text: string): number {
 const word = fc.constantFrom('a', 'leader', 'acknowledged', '3.25 s', '値値値', '\t', 'k'.repeat(60), 'v'.repeat(450));
 const text = fc.array(word, { minLength: 1, maxLength: 30, size: 'max' }).map((words) => words.join(' '));
 const texts = (maxLength: number) => fc.array(text, { maxLength, size: 'max' });
-const findings = fc.array(
-  fc.record({ title: text, message: texts(4), cause: text, atMs: fc.nat(20_000), descriptions: texts(3) }),
-  { minLength: 1, maxLength: 25 },
-);
+const findings = fc.array(fc.record({ title: text, message: texts(4), cause: text, atMs: fc.nat(20_000), descriptions: texts(3) }), {
+  minLength: 1,
+  maxLength: 25,
+});
 
 const violations = fc
-  .record({ findings, log: texts(12), notes: texts(8), steps: texts(12), hasHarm: fc.boolean(), checker: fc.constantFrom('own', 'crashes') })
+  .record({
+    findings,
+    log: texts(12),
+    notes: texts(8),
+    steps: texts(12),
+    hasHarm: fc.boolean(),
+    checker: fc.constantFrom('own', 'crashes'),
+  })
   .map(({ findings, log, notes, steps, hasHarm, checker }) => {
     const own = findings.map(
       ({ title, message, cause, atMs, descriptions }, i): Finding => ({
@@ -40,7 +47,12 @@ const violations = fc
     const verdict: RunVerdict = {
       ...base,
       results: { [checker]: { verdict: 'invalid', reason: notes.join(' '), findings: own }, ...(hasHarm && staleRead && { staleRead }) },
-      findings: findings.map(({ title }, i) => ({ checker, rule: `rule-${i}`, headline: title, ...(i % 3 === 2 && { knownReason: title }) })),
+      findings: findings.map(({ title }, i) => ({
+        checker,
+        rule: `rule-${i}`,
+        headline: title,
+        ...(i % 3 === 2 && { knownReason: title }),
+      })),
       failedNodes: ['n1', 'n2'].map((node) => ({ node, what: 'exited with code 1', lastLines: [...log, node] })),
       note: notes.join('\n'),
       nextSteps,

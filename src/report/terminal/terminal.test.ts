@@ -51,7 +51,7 @@ describe('the verdict in the terminal', () => {
 
   it('gives each thing that was not tested a line', () => {
     const goals = ['pauses', 'partitions'].map((test) => ({ what: test, test, required: false, advice: '' }));
-    expect(formatVerdict({ ...verdictOf('pass'), goals })).toContain('  not tested  pauses\n              partitions\n');
+    expect(formatVerdict({ ...verdictOf('pass'), goals })).toContain('  not tested  pauses\n  not tested  partitions\n');
   });
 
   it.each(['pass', 'violation', 'inconclusive'] as const)('says once that the run was starved: %s', (outcome) => {
@@ -147,9 +147,7 @@ describe('the verdict in the terminal', () => {
     } as const;
     const findings = [early, early, early, early, second, worst];
     const verdict = { ...verdictOf('violation'), results: { a: { verdict: 'invalid', findings } } } as const;
-    expect(formatVerdict(verdict, { color: false })).toMatch(
-      /Two led\..*may be consequences:\n +Election safety\n +Vote durability\n/s,
-    );
+    expect(formatVerdict(verdict, { color: false })).toMatch(/Two led\..*may be consequences:\n +Election safety\n +Vote durability\n/s);
     const text = formatVerdict(verdict, { color: false, verbose: true });
     expect(text).toMatch(/^VIOLATION {2}Split brain: term 2 had two leaders, n1 and n2\n/);
     const shown = ['Two led.', 'n3 voted twice.', 'Nothing was durable.'].map((message) => text.indexOf(message));

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { type Finding, isKnown, type RunSummary, type RunVerdict } from '../../core/index.ts';
 import {
+  describeClientLoss,
   describeFinding,
   describeLoss,
   describeWhen,
@@ -42,6 +43,9 @@ export function storyParts(verdict: RunVerdict, options: TerminalOptions): Part[
     const title = `  ${colorsOf(options).red(readable(describeFinding(harm.finding)))}`;
     const lines = explanationOf(harm.finding, verdict, options).flatMap((each) => each.lines);
     parts.push(gap, block('steps', [title, ...lines]));
+  } else if (first.finding.trace !== undefined) {
+    // A broken rule of the nodes does not say whether clients have noticed.
+    parts.push(block('message', indented([readable(describeClientLoss(verdict) ?? '')])));
   }
   return [...parts, gap, block('advice', adviceLines(first.finding))];
 }

@@ -16,7 +16,9 @@ it('breaks between words, and loses none', () => {
 });
 
 it('continues below the text of a label or a step, and keeps a time with its unit', () => {
-  expect(wrapText('  note        the node came back only after 3.5 s', 48)).toBe('  note        the node came back only after\n              3.5 s');
+  expect(wrapText('  note        the node came back only after 3.5 s', 48)).toBe(
+    '  note        the node came back only after\n              3.5 s',
+  );
   expect(wrapText('    2. Client 1 read the key, and saw nothing', 40)).toBe('    2. Client 1 read the key, and saw\n       nothing');
 });
 
