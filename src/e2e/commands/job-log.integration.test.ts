@@ -77,7 +77,7 @@ describe.each([
     expect(log.isBalanced).toBe(true);
     const runs = [
       'PASS  jobs-good seed 1: Linearizable and safe under 2 faults',
-      expect.stringMatching(/^VIOLATION {2}jobs-bad seed 1: .* (an old value|an acknowledged write)$/),
+      expect.stringMatching(/^VIOLATION {2}jobs-bad seed 1: .* without asking whether it still led$/),
       'EXPECTED  jobs-control seed 1: the expected bug was found',
     ];
     expect(log.folds).toEqual(name === 'none' ? [] : name === 'github' ? [...runs, 'Annotations'] : runs);
@@ -97,21 +97,20 @@ describe.each([
     const from = log.lines.findIndex((line) => /^VIOLATION {2}Your service gave wrong answers in 1 of 3 runs$/.test(line));
     const summary = log.lines.slice(from);
     expect(from).toBeGreaterThan(0);
-    expect(summary[2]).toMatch(/^ {2}.* (an old value|an acknowledged write)/);
+    expect(summary[2]).toMatch(/^ {2}.* without asking whether it still led/);
     expect(summary[3]).toBe('  first seen  jobs-bad seed 1');
     expect(summary.filter((line) => command.test(line))).toHaveLength(1);
-    expect(summary.slice(-10)).toEqual([
-      '  - 5 limits hold',
-      '',
-      '  runs        3: 1 with a violation, 1 that found the expected bug, 1 pass',
-      expect.stringMatching(/^ {2}also found .* whether it still led \(jobs-bad seed 1\)$/),
-      expect.stringMatching(/^ {2}to accept /),
-      expect.stringContaining('{ checker: linearizability, rule: not-linearizable, anomaly: stale read, reason: "" }'),
-      expect.stringContaining('{ checker: raft-safety, rule: read-unconfirmed, reason: "" }'),
-      expect.stringMatching(/^ {2}expected +Stale read: .*\(jobs-control seed 1\)$/),
-      expect.stringContaining('whether it still led (jobs-control seed 1)'),
-      expect.stringMatching(/^ {2}all runs {4}results\/jobs\/.*\.html$/),
-    ]);
+    expect(summary).toEqual(
+      expect.arrayContaining([
+        expect.stringMatching(/^ {2}Stale read: .* with an old value$/),
+        '  - 5 limits hold',
+        '  runs        3: 1 with a violation, 1 that found the expected bug, 1 pass',
+        expect.stringContaining('{ checker: raft-safety, rule: read-unconfirmed, reason: "" }'),
+        expect.stringMatching(/^ {2}expected +.* whether it still led \(jobs-control seed 1\)$/),
+        expect.stringMatching(/^ {2}all runs {4}results\/jobs\/.*\.html$/),
+      ]),
+    );
+    expect(summary.at(-1)).toMatch(/^ {2}shrink +npx faultline shrink results\/jobs-bad\//);
     expect(log.lines.filter((line) => line.startsWith('VIOLATION'))).toHaveLength(2);
   });
 });

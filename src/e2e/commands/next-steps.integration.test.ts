@@ -29,9 +29,9 @@ const options = ['--system', system, '--nodes', '3', '--time-limit', '2s', '--ra
 const checks = ['--checkers', 'linearizability', '--known', known];
 const simulated = ['--world', 'simulated', '--seed', '1'];
 
-function commandIn({ stdout }: CliResult, label: string): string {
+function commandIn({ stdout, stderr }: CliResult, label: string): string {
   const [, command] = new RegExp(`^ {2}${label} +npx faultline (.+)$`, 'm').exec(stdout) ?? [];
-  if (command === undefined) throw new Error(`expected the command "${label}" in\n${stdout}`);
+  if (command === undefined) throw new Error(`expected the command "${label}" in\n${stdout}${stderr}`);
   return command;
 }
 
@@ -69,7 +69,7 @@ it('runs the scenario of a run from options, and then that of its plan, and shri
 });
 
 function writeSuite(...entries: object[]): void {
-  const common = { system, nodes: 3, timeLimit: '2s', rate: 20, nemesis: { faults: ['partition-isolate'] }, seeds: [1] };
+  const common = { system, workload: 'register', nodes: 3, timeLimit: '2s', rate: 20, nemesis: { faults: ['partition-isolate'] }, seeds: [1] };
   writeFileSync(join(systems.folder, 'suite.yaml'), JSON.stringify({ name: 'suite', defaults: common, entries }));
 }
 

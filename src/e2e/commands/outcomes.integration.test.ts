@@ -46,10 +46,10 @@ const table: readonly Expected[] = [
     args: simulated,
     code: 1,
     outcome: 'violation',
-    sentence: /^VIOLATION {2}.* (an old value|an acknowledged write)$/m,
+    sentence: /^VIOLATION {2}.* without asking whether it still led$/m,
     annotation:
-      /^::error file=bad\.yaml,title=Faultline%3A bad%3A violation::The run found a violation: bad-kv seed 1: .* (an old value|an acknowledged write)/,
-    junit: [{ kind: 'failure', name: 'seed 1', message: expect.stringMatching(/an old value|an acknowledged write/) as unknown as string }],
+      /^::error file=bad\.yaml,title=Faultline%3A bad%3A violation::The run found a violation: bad-kv seed 1: .* without asking whether it still led/,
+    junit: [{ kind: 'failure', name: 'seed 1', message: expect.stringMatching(/^Stale read: .* without asking/) as unknown as string }],
   },
   {
     what: 'a violation that is expected',
@@ -102,7 +102,7 @@ const table: readonly Expected[] = [
     args: simulated,
     code: 2,
     outcome: 'inconclusive',
-    sentence: /\? recovery time of unmeasured-kv +nothing, at most 5,000 ms allowed by unmeasured\.yaml/,
+    sentence: /\? recovery time of unmeasured-kv +not measured, at most 5,000 ms allowed by unmeasured\.yaml/,
     annotation: /^::warning .*recovery time of unmeasured-kv: nothing measured/,
     junit: [{ kind: 'error', className: 'gate.unmeasured-kv' }],
   },

@@ -12,7 +12,7 @@ it.each([
   ['a module that lives in memory', () => systems.replicas('none', 'durable: false,'), /^The system does not promise/],
   ['a module that does not say', () => systems.replicas('none'), /declare `durable: true`/],
 ])('says how to stop all nodes of %s', async (_, system, advice) => {
-  const { verdict } = await systems.simulate(system(), ...short, '--scenario', 'restart-after-failovers', '--nemesis', 'partition-isolate');
+  const { verdict } = await systems.simulate(system(), ...short, '--scenario', 'total-outage', '--nemesis', 'partition-isolate');
   expect(verdict.scenarios?.[0]?.advice).toMatch(advice);
 });
 

@@ -23,6 +23,32 @@ function outcome(results: Record<string, CheckerResult>, more: { broken?: Error;
   return buildVerdict({ ...base, results, ...more }).outcome;
 }
 
+describe('the note of a run', () => {
+  const base = { plan, startedAt: new Date(0), durationMs: 1, history: [], faults: [], reproduce: 'again', remarks: [] };
+
+  it('has a line for each remark', () => {
+    expect(buildVerdict({ ...base, results: { a: valid }, remarks: ['one; two', 'three'] }).note).toBe('one; two\nthree');
+  });
+
+  it('names `durable: false` if an assumed durability has stopped all nodes before the first finding', () => {
+    const aims = { randomFaults: [], scenarioFaults: ['kill-all'], durationMs: 0, overtimeMs: 0, added: [] };
+    const history: HistoryEvent[] = [{ index: 0, time: 2e9, process: 0, type: 'invoke', f: 'get', value: null }];
+    const results = { a: { verdict: 'invalid', findings: [{ rule: 'x', message: 'wrong', events: [0] }] } } as const;
+    const noteOf = (isDurabilityAssumed: boolean, beganAtMs: number): string | undefined => {
+      const faults = [{ ...fault('in-force'), target: plan.system.nodes, beganAtMs }];
+      return buildVerdict({ ...base, plan: { ...plan, aims }, history, results, faults, isDurabilityAssumed }).note;
+    };
+    expect(noteOf(true, 1000)).toMatch(/^f1 stopped all nodes.*declare `durable: false`$/);
+    expect(noteOf(true, 3000)).toBeUndefined();
+    expect(noteOf(false, 1000)).toBeUndefined();
+  });
+});
+
+it('counts only the faults that took effect as the evidence of their goal', () => {
+  const [goal] = runGoals(plan, [fault('in-force'), fault('idle', 'f2')], covered(1, 1));
+  expect(goal).toMatchObject({ what: 'every fault becomes active', evidence: '1 fault took effect' });
+});
+
 describe('what a run comes to', () => {
   it.each([
     ['all valid', { a: valid }, {}, 'pass'],
