@@ -12,18 +12,7 @@ const cli = (...args: string[]) => runCli(systems.folder, ...args);
 const read = (file: string): string => readFileSync(join(systems.folder, file), 'utf8');
 const latestPlan = (): Plan => JSON.parse(read('results/latest/plan.json'));
 
-/** Only this scenario makes the replicas split. */
-const system = systems.replicas(
-  'split-brain',
-  `scenarios: [{ name: 'lonely', description: 'One replica is alone for long.', uses: ['partition'], places: () => ['n2'],
-    *run(node, { view, inject, heal, until, sleep }) {
-      const fault = yield* inject({ kind: 'partition', shape: 'isolate', target: node });
-      yield* sleep(8000);
-      yield* heal(fault);
-      const healedMs = view.nowMs();
-      yield* until(() => view.hasWrittenSince(healedMs, fault.nodes));
-    } }],`,
-);
+const system = systems.withLonelyReplica();
 const known = '{ checker: crashes, reason: "no part of this test" }';
 const options = ['--system', system, '--nodes', '3', '--time-limit', '2s', '--rate', '20', '--nemesis', 'partition-isolate'];
 const checks = ['--checkers', 'linearizability', '--known', known];
@@ -74,12 +63,12 @@ function writeSuite(...entries: object[]): void {
 }
 
 it.each([
-  ['one entry among others', [{ name: 'a' }, { name: 'b' }], "--grep '^a-'"],
+  ['one entry among others', [{ name: 'a' }, { name: 'b' }], "--grep '^suite-a-'"],
   ['an entry whose name begins that of another', [{ name: 'a' }, { name: 'a-b' }], 'plan.json'],
   ['a control that found something else', [{ name: 'a', expect: { violation: 'crashes' } }, { name: 'b' }], 'plan.json'],
 ])('runs the scenario of %s', async (_, entries, expected) => {
   writeSuite(...entries);
-  const run = await cli('run', 'suite.yaml', '--world', 'simulated', '--explore', 'random', '--grep', '^a seed');
+  const run = await cli('run', 'suite.yaml', '--world', 'simulated', '--explore', 'random', '--grep', '^suite-a seed');
   expect(await expectFoundAlone(run)).toContain(expected);
 });
 

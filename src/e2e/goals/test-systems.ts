@@ -64,6 +64,21 @@ export class GoalSystems {
     );
   }
 
+  /** Replicas with a bug that only their own scenario `lonely` triggers. */
+  withLonelyReplica(): string {
+    return this.replicas(
+  'split-brain',
+      `scenarios: [{ name: 'lonely', description: 'One replica is alone for long.', uses: ['partition'], places: () => ['n2'],
+        *run(node, { view, inject, heal, until, sleep }) {
+          const fault = yield* inject({ kind: 'partition', shape: 'isolate', target: node });
+          yield* sleep(8000);
+          yield* heal(fault);
+          const healedMs = view.nowMs();
+          yield* until(() => view.hasWrittenSince(healedMs, fault.nodes));
+        } }],`,
+);
+  }
+
   simulate(system: string, ...options: string[]): Promise<GoalRun> {
     return this.run(
       '--system',

@@ -43,7 +43,7 @@ const shares: Readonly<Record<BlockKind, Share>> = {
   command: { first: 4, most: 4, hasWholeLines: true },
   when: { first: 3, most: 7, ofEachLine: 3 },
   message: { first: 3, most: 14, ofEachLine: 6 },
-  steps: { first: 13, most: 24, ofEachLine: 3 },
+  steps: { first: 13, most: 24, ofEachLine: 4 },
   log: { first: 14, most: 20, ofEachLine: 3 },
   advice: { first: 4, most: 6, ofEachLine: 3 },
   otherKinds: { first: 2, most: 6, ofEachLine: 2 },
