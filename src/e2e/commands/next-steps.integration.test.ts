@@ -58,7 +58,15 @@ it('runs the scenario of a run from options, and then that of its plan, and shri
 });
 
 function writeSuite(...entries: object[]): void {
-  const common = { system, workload: 'register', nodes: 3, timeLimit: '2s', rate: 20, nemesis: { faults: ['partition-isolate'] }, seeds: [1] };
+  const common = {
+    system,
+    workload: 'register',
+    nodes: 3,
+    timeLimit: '2s',
+    rate: 20,
+    nemesis: { faults: ['partition-isolate'] },
+    seeds: [1],
+  };
   writeFileSync(join(systems.folder, 'suite.yaml'), JSON.stringify({ name: 'suite', defaults: common, entries }));
 }
 

@@ -67,7 +67,7 @@ export class GoalSystems {
   /** Replicas with a bug that only their own scenario `lonely` triggers. */
   withLonelyReplica(): string {
     return this.replicas(
-  'split-brain',
+      'split-brain',
       `scenarios: [{ name: 'lonely', description: 'One replica is alone for long.', uses: ['partition'], places: () => ['n2'],
         *run(node, { view, inject, heal, until, sleep }) {
           const fault = yield* inject({ kind: 'partition', shape: 'isolate', target: node });
@@ -76,7 +76,7 @@ export class GoalSystems {
           const healedMs = view.nowMs();
           yield* until(() => view.hasWrittenSince(healedMs, fault.nodes));
         } }],`,
-);
+    );
   }
 
   simulate(system: string, ...options: string[]): Promise<GoalRun> {

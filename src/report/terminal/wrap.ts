@@ -30,7 +30,7 @@ export function cutLine(line: string, rowCount: number, width: number): string {
   // No row holds more, even with colour codes and spaces at its end. So a huge value costs no time.
   const charsMax = 2 * rowCount * width;
   if (line.length <= charsMax && countRows(line, width) <= rowCount) return line;
-  const characters = line.slice(0, charsMax).match(codesAndCharacters) ?? [];
+  const characters: string[] = line.slice(0, charsMax).match(codesAndCharacters) ?? [];
   const reset = line.includes('\u001b') ? '\u001b[0m' : '';
   const cutAt = (count: number): string => `${characters.slice(0, count).join('')}…${reset}`;
   let fitting = 0;
