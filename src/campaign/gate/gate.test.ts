@@ -100,6 +100,12 @@ describe('the limits of a gate', () => {
     expect(result.gate?.slice(1).map(({ state }) => state)).toEqual(['deferred', 'deferred', 'deferred', 'deferred', 'deferred']);
   });
 
+  it('do not say that no fault was planned, if the only run was stopped', () => {
+    const { figures: _, ...stopped } = violationOf('kv', 1, 'linearizability');
+    const result = limited({ coverage: { faultsInForce: 0.8 } }, [stopped]);
+    expect(limit(result, 'coverage-faults')).toMatchObject({ state: 'unmeasured', note: 'no run finished' });
+  });
+
   it('are unmeasured for broken runs', () => {
     const { figures: _figures, ...broken } = runOf('kv', 1, { outcome: 'broken' });
     const result = limited({ minOk: 10 }, [broken]);
@@ -109,7 +115,7 @@ describe('the limits of a gate', () => {
 
   it('have a note on times that were left out because the harness was late', () => {
     const result = limited({ p99Ms: 500, minOk: 1 }, [withFigures(1, { lag: { ms: 1500, operations: 12 } })]);
-    expect(limit(result, 'p99')?.note).toBe('seed 1; left out: 1.5 s in which the harness was late, with 12 operations');
+    expect(limit(result, 'p99')?.note).toBe('seed 1; left out: 1.5 s in which Faultline stalled, with 12 operations');
     expect(limit(result, 'min-ok')?.note).toBe('seed 1');
   });
 
@@ -259,6 +265,16 @@ describe('an expected violation', () => {
       expect(result).toMatchObject({ outcome: 'violation', violated: 'limit', exitCode: 1 });
       expect(limit(result, 'expected-violation')).toMatchObject({ state: 'failed', measured: 'found in 0 of 2 runs' });
     }
+  });
+
+  it('names the other checkers that a run of a control has failed', () => {
+    const run = {
+      ...violationOf('control', 4, 'crashes'),
+      checkers: { crashes: { verdict: 'invalid' }, set: { verdict: 'invalid' } },
+    } as const;
+    expect(limit(resultOf([control(unsharded(1), ['crashes'])], [run]), 'expected-violation')?.note).toBe(
+      'seed 4 had a violation by crashes, set; if the bug explains all of it, write `expect: { violation: [crashes, set] }`',
+    );
   });
 
   it('does not hide violations of other entries or by other checkers', () => {

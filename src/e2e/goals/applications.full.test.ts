@@ -8,7 +8,7 @@ const systems = new GoalSystems();
 afterAll(() => systems.remove());
 
 describe('the default run of an application', () => {
-  const leftToOtherSeeds = 'not tested  downtime (30 s), idle downtime (30 s), idle stalls (30 s) of store; longer outages\n';
+  const leftToOtherSeeds = 'not tested  downtime (30 s), idle downtime (30 s), idle stalls (30 s) of store\n  not tested  longer outages\n';
 
   it('passes a correct one with every goal met, and its plan repeats it', async () => {
     const run = await systems.simulate(systems.shop());
@@ -54,7 +54,7 @@ describe('the default run of an application', () => {
     const { verdict } = await systems.simulate(systems.shop({ BUG: 'stuck' }));
     expect(verdict.results['invariants']?.findings.map(({ rule }) => rule)).toEqual(['rows-left']);
     expect(verdict.faults.filter(({ kind }) => kind === 'kill')).toEqual([]);
-    expect(verdict.note).toContain('(worker-1 had stopped working)');
+    expect(verdict.note).toContain('worker-1 did not recover');
     expect(await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '3s')).toMatchObject({ code: 0 });
   });
 
@@ -130,7 +130,7 @@ describe('what the options rule out', () => {
   it('is not required, but the pass lists it', async () => {
     const { code, stdout } = await systems.simulate(systems.shop(), '--nemesis', 'kill');
     expect(code).toBe(0);
-    expect(stdout).toContain('not tested  pauses, partitions of store, api, worker; the links api > store, worker > store');
+    expect(stdout).toContain('not tested  pauses, partitions of store, api, worker\n  not tested  the links api > store, worker > store');
   });
 
   it('includes what does not fit into a short time limit', async () => {
