@@ -5,6 +5,7 @@ import {
   type CampaignCoverage,
   type CampaignDocument,
   compareToLimit,
+  countFaultStates,
   countRuns,
   describeCampaign,
   describeRepeats,
@@ -21,7 +22,6 @@ import {
   plural,
   runStates,
   type Step,
-  scheduledFaults,
   stateOfRun,
   sumOfCounts,
   whySkipped,
@@ -113,8 +113,6 @@ function rank(run: RunSummary): number {
 function rowOfRun(run: RunSummary, repeat: string, group: number, link: string | undefined): RunRow {
   const { plan, seed, explanation, ops, faults, durationMs, reproduce } = run;
   const state = stateOfRun(run);
-  const scheduled = scheduledFaults(faults);
-  const inForce = scheduled.filter((fault) => fault.state === 'in-force').length;
   const result = describeResult(run);
   return {
     entry: plan ?? '',
@@ -124,7 +122,7 @@ function rowOfRun(run: RunSummary, repeat: string, group: number, link: string |
     headline: brief(result, TEXT_CHARS_MAX),
     ...(state === 'pass' || explanation === undefined || explanation === result ? {} : { explanation: brief(explanation, TEXT_CHARS_MAX) }),
     ops: [ops.ok, ops.fail, ops.info],
-    faults: [inForce, scheduled.length],
+    faults: countFaultStates(faults).inForce,
     ...defined({ durationMs, link }),
     reproduce,
     group: group < GROUPS_MAX ? group : -1,

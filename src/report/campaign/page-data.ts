@@ -1,5 +1,5 @@
 import type { GateResult, GateState, Goal, Outcome, SometimesCount } from '../../core/index.ts';
-import type { CampaignCoverage, OverviewRow, RunState, StateCounts, Step } from '../words/index.ts';
+import type { CampaignCoverage, LabeledCommand, OverviewRow, RunState, StateCounts, Step } from '../words/index.ts';
 
 /**
  * Everything that the page of a campaign shows, as plain data. Texts may come from untrusted sources, so the page must pass them through
@@ -103,6 +103,7 @@ export interface FindingGroup {
   readonly log: string;
   /** The other kinds of findings in these runs, each with the number of the runs that have it. */
   readonly later: readonly string[];
+  readonly commands: readonly LabeledCommand[];
   readonly count: number;
   readonly first: RunRow;
   readonly entries: readonly string[];
@@ -118,8 +119,8 @@ export interface RunRow {
   readonly headline: string;
   readonly explanation?: string;
   readonly ops: readonly [ok: number, fail: number, info: number];
-  /** Number of faults that were in force, and number of planned faults. */
-  readonly faults: readonly [inForce: number, planned: number];
+  /** Number of faults that took effect. */
+  readonly faults: number;
   readonly durationMs?: number;
   /** Path of the run's own page, relative to this page. */
   readonly link?: string;

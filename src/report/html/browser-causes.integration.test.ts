@@ -43,8 +43,9 @@ function datedRun(): ReportSource {
   const spans = [{ fromMs: 5000, toMs: 7000 }];
   const scenarios = [{ scenario: scenario.name, description: scenario.description, state: 'tested', detail: 'f3', spans }] as const;
   const goals = [{ what: 'n1 works again', test: 'recovery', place: 'n1', required: true, evidence: 'after f1', advice: '' }];
+  const nextSteps = { scenario: 'npx faultline run --scenario lagging-follower', shrink: 'npx faultline shrink results/a' };
   const logLines = [5600, 5690, 5800].map((atMs, i) => ({ node: 'n2', line: i + 1, atMs, text: `<i>line ${i + 1}</i>` }));
-  return { ...source, logLines, verdict: { ...source.verdict, results, failedNodes, scenarios, goals } };
+  return { ...source, logLines, verdict: { ...source.verdict, results, failedNodes, scenarios, goals, nextSteps } };
 }
 
 describe.skipIf(!hasBrowser())('the page of a violation', () => {
@@ -62,6 +63,7 @@ describe.skipIf(!hasBrowser())('the page of a violation', () => {
     expect(outcome).toMatch(/When\s+at 5.70 s\s+Scenario\s+lagging-follower: It needs timing, and <b>votes<\/b>\./);
     expect(outcome).toMatch(/Which node did it\s+n2\n/);
     expect(outcome).not.toContain('at truncate');
+    expect(outcome).toMatch(/--scenario lagging-follower\s+run alone.*shrink results\/a/s);
     expect(await page.locator('.finding[open] > summary .flag').allTextContents()).toEqual(['1', '2']);
     expect(await page.locator('#finding-1 h4').textContent()).toBe('The logs of n1 and n2, which differ at index 9');
     expect(await page.locator('#finding-2 .facts li').first().textContent()).toContain('was acknowledged');

@@ -86,7 +86,7 @@ function figures({ before, after, verdicts: [a, b] }: Comparison): VNode {
     row('ok during faults', a?.okDuringFaults, b?.okDuringFaults),
     row('longest time without an ok', a?.longestGapMs, b?.longestGapMs, formatMs),
     row('faults', a?.faults.length, b?.faults.length),
-    row('faults active', inForce(a), inForce(b)),
+    row('faults that took effect', inForce(a), inForce(b)),
   ];
   const linkTo = (run: ListedRun) => <a href={runAddress(run)}>{`${run.plan}, seed ${run.seed}`}</a>;
   const columns: Column<ComponentChildren[]>[] = [

@@ -60,15 +60,7 @@ export const columns: readonly Column[] = [
   numberColumn('ok', 'ok', ({ ops }) => ops[0]),
   numberColumn('fail', 'fail', ({ ops }) => ops[1]),
   numberColumn('info', 'unknown', ({ ops }) => ops[2]),
-  {
-    ...numberColumn(
-      'faults',
-      'faults active',
-      ({ faults }) => faults[0],
-      ({ faults: [inForce, planned] }) => (planned === 0 ? 'none' : `${inForce} of ${planned}`),
-    ),
-    compare: (a, b) => a.faults[0] - b.faults[0] || a.faults[1] - b.faults[1],
-  },
+  numberColumn('faults', 'faults with effect', ({ faults }) => faults),
   numberColumn(
     'duration',
     'duration',

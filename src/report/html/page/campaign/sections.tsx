@@ -6,7 +6,7 @@ import { formatCount, nameLimit, plural, readable, runStates, spaced } from '../
 import { Banner, Panel } from '../parts/frame.tsx';
 import { OverviewList } from '../parts/overview.tsx';
 import { Prose } from '../parts/prose.tsx';
-import { Command } from '../parts/tree.tsx';
+import { Commands } from '../parts/tree.tsx';
 import type { RunSelection } from './selection.ts';
 import { nameOf, RunLink, State, signOf } from './state-sign.tsx';
 
@@ -166,7 +166,7 @@ function Group({ group, runCount, number, selectRuns }: GroupProps): VNode {
           </ul>
         </details>
       )}
-      <Command text={readable(first.reproduce)} />
+      <Commands commands={group.commands} />
     </>
   );
 }

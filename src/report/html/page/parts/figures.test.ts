@@ -8,6 +8,6 @@ it('counts the same faults as the headline of a pass', () => {
   const kill: FaultReport = { id: 'f1', kind: 'kill', target: ['n1'], state: 'in-force' };
   const faults: FaultReport[] = [kill, { ...kill, id: 'f2' }, { ...kill, id: 'core-n1', ofCore: true }];
   const { verdict } = makeRun({ operationCount: 10, outcome: 'pass' });
-  expect(explainOutcome({ ...verdict, faults }).headline).toMatch(/under 2 faults$/);
-  expect(describeFaultCount(faults)).toBe('2 of 2 faults active, and 1 of the majority phase');
+  expect(explainOutcome({ ...verdict, faults }).headline).toMatch(/under 3 faults$/);
+  expect(describeFaultCount(faults)).toBe('3 faults took effect');
 });

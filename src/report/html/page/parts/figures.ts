@@ -1,6 +1,14 @@
 import { drawnFaultsMax, type FaultReport, isJsonObject, type Json, type JsonObject } from '../../../../core/index.ts';
 import type { Run } from '../../../story/run.ts';
-import { evaluatedRules, formatCount, formatSeconds, plural, readable, scheduledFaults } from '../../../words/index.ts';
+import {
+  countFaultStates,
+  describeEffectiveFaults,
+  evaluatedRules,
+  formatCount,
+  formatSeconds,
+  plural,
+  readable,
+} from '../../../words/index.ts';
 
 /** Measurements of the checker `performance` for one fault. */
 export interface FaultFigures {
@@ -37,14 +45,11 @@ function numberOf(value: Json | undefined): number | undefined {
   return typeof value === 'number' ? value : undefined;
 }
 
-/** Like the headline and the terminal, this counts the faults of the core phase separately. */
-export function describeFaultCount(all: readonly FaultReport[]): string {
-  const faults = scheduledFaults(all);
-  const coreCount = all.length - faults.length;
-  if (faults.length === 0) return coreCount === 0 ? 'no faults planned' : `${plural(coreCount, 'fault')} of the majority phase`;
-  const activeCount = faults.filter(({ state }) => state === 'in-force').length;
-  const ofCore = coreCount === 0 ? '' : `, and ${coreCount} of the majority phase`;
-  return `${activeCount} of ${plural(faults.length, 'fault')} active${ofCore}`;
+/** The same count as in the headline and the terminal. */
+export function describeFaultCount(faults: readonly FaultReport[]): string {
+  if (faults.length === 0) return 'no faults planned';
+  const { missing } = countFaultStates(faults);
+  return `${describeEffectiveFaults(faults)}${missing === 0 ? '' : `, ${formatCount(missing)} failed`}`;
 }
 
 /** Number of messages that faults cut, delayed, doubled or held, as counted by the faults. */

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { describeUntested, type Goal, isLinkPlace } from '../../../../core/index.ts';
-import { readable } from '../../../words/index.ts';
+import { readable, titleOfGoal } from '../../../words/index.ts';
 import { Panel } from './frame.tsx';
 import { Prose } from './prose.tsx';
 
@@ -49,7 +49,7 @@ export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
             {ofRun.map((goal) => (
               <tr key={goal.what}>
                 <td>
-                  <Prose text={goal.what} />
+                  <Prose text={titleOfGoal(goal)} />
                 </td>
                 <td>
                   <Sign goal={goal} />

@@ -3,6 +3,7 @@ import { type CheckerResult, describeImage, type Finding, isSkipped, openGoals, 
 import { adviceFor, describeClientLoss, describeWhen, nameScenarios, transactionsOf } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 import {
+  commandsOf,
   countRules,
   describeDuration,
   describeFailedScenarios,
@@ -34,7 +35,7 @@ import { Banner, Chips, Panel } from './frame.tsx';
 import { readLanes } from './lanes.tsx';
 import { OverviewList } from './overview.tsx';
 import { Prose } from './prose.tsx';
-import { Command, Tree } from './tree.tsx';
+import { Commands, Tree } from './tree.tsx';
 
 export function Header({ run: { data }, openHelp }: { readonly run: Run; readonly openHelp: () => void }): VNode {
   const { plan, verdict } = data;
@@ -83,7 +84,7 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
       <OverviewList rows={rows.filter(({ lines }) => lines.length > 0)} />
       <Note verdict={verdict} />
       <Chips label="Coverage" items={coverage(run)} />
-      <Command text={readable(verdict.reproduce)} />
+      <Commands commands={commandsOf(verdict)} />
     </Banner>
   );
 }

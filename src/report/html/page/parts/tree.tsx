@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { isJsonObject, type Json, type JsonObject } from '../../../../core/index.ts';
-import { brief, formatMs, formatNumber, readable, readableJson, spaced } from '../../../words/index.ts';
+import { brief, formatMs, formatNumber, type LabeledCommand, readable, readableJson, spaced } from '../../../words/index.ts';
 
 const COLUMNS_MAX = 12;
 const ROWS_MAX = 200;
@@ -144,11 +144,23 @@ function titleOf(name: string): string {
 const copiedForMs = 1500;
 
 /** A command to run, and a button that copies it. */
-export function Command({ text }: { readonly text: string }): VNode {
+/** The command that runs this again, and the next steps after a violation. */
+export function Commands({ commands }: { readonly commands: readonly LabeledCommand[] }): VNode {
+  return (
+    <>
+      {commands.map(({ label, command }) => (
+        <Command key={label} text={readable(command)} name={commands.length === 1 ? undefined : label} />
+      ))}
+    </>
+  );
+}
+
+export function Command({ text, name }: { readonly text: string; readonly name?: string | undefined }): VNode {
   return (
     <div class="command">
       <code>{text}</code>
-      <Copy text={text} label="Copy the command that runs this again" />
+      {name === undefined ? null : <span class="dim">{name}</span>}
+      <Copy text={text} label={name === undefined ? 'Copy the command that runs this again' : `Copy the command: ${name}`} />
     </div>
   );
 }

@@ -1,10 +1,9 @@
 import type { Run } from '../../../story/run.ts';
 import { linesOf, storyOf } from '../../../story/story.ts';
-import { describeStruck, formatSeconds, readable } from '../../../words/index.ts';
+import { describeStruck, formatSeconds, namePhase, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
 import { harmOf, timeOfFinding } from '../finding/focus.ts';
 import { kindsOf, labelOfFinding } from '../finding/kinds.ts';
-import { namePhase } from '../parts/phases.ts';
 import { drawMessages } from './draw-messages.ts';
 import { drawApplied, drawClocks, drawNodes, drawService, visibleRows } from './draw-nodes.ts';
 import { drawLatency, drawOperations, drawRate } from './draw-operations.ts';
