@@ -12,4 +12,4 @@ export { environmentNamePattern, type NodeEnvironment, requireEnvironment } from
 export { isSecretName } from './names.ts';
 export { type Declarations, Secrets } from './secrets.ts';
 export { optionName, type Shape, type ShapeOf } from './shape.ts';
-export { findingShape, lineShape, noteShape, observationShape, verdictShape } from './stored-shapes.ts';
+export { findingShape, lineShape, logTimeShape, noteShape, observationShape, verdictShape } from './stored-shapes.ts';

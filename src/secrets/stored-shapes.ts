@@ -148,6 +148,8 @@ export const noteShape: Shape = {
   atMs: 'own',
 };
 
+export const logTimeShape: Shape = { node: 'own', fromLine: 'own', toLine: 'own', atMs: 'own' };
+
 const status: FieldsOf<Omit<Observation, 'groups'>> = {
   role: 'data',
   leads: 'own',

@@ -8,7 +8,7 @@ import { failureKindOf, findingsInOrder, operationsOf, otherFieldsOf } from '../
 import { formatVerdict } from '../../report/index.ts';
 import { declarationsOf } from '../../run/record/declarations.ts';
 import { simulatedPlan } from '../../run/test-simulated.ts';
-import { lineShape, noteShape, observationShape, Secrets, verdictShape } from '../../secrets/index.ts';
+import { lineShape, logTimeShape, noteShape, observationShape, Secrets, verdictShape } from '../../secrets/index.ts';
 import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
 import { writeShop } from '../support/test-shop.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
@@ -82,6 +82,7 @@ describe.each(Object.entries(runs))('a finding of the kind %s', (type, arguments
     const mask = (file: string, line: Json): Json => {
       if (file.endsWith('history.jsonl')) return secrets.maskEvent(line);
       if (file.endsWith('notes.jsonl')) return secrets.maskValue(line, noteShape);
+      if (file.endsWith('log-times.jsonl')) return secrets.maskValue(line, logTimeShape);
       return secrets.maskValue(line, file.endsWith('observations.jsonl') ? observationShape : lineShape);
     };
     for (const file of filesOf(copy)) {

@@ -8,7 +8,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { badInput, defined, messageOf, type Plan, type RunVerdict, variablesOf } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
 import { type BundleVersions, renderIssue } from '../../report/index.ts';
-import { isSecretName, lineShape, noteShape, observationShape, REDACTED, type Shape } from '../../secrets/index.ts';
+import { isSecretName, lineShape, logTimeShape, noteShape, observationShape, REDACTED, type Shape } from '../../secrets/index.ts';
 import { openRun, type RunReader, readLines, runFiles } from '../../store/index.ts';
 import { parsePlan, readInputFile } from '../../suite/index.ts';
 import { rebuildReport } from '../recheck-run.ts';
@@ -26,6 +26,7 @@ const WRITE_CHARS = 256 * 1024;
 const shapes: Readonly<Record<string, Shape | 'history'>> = {
   [runFiles.history]: 'history',
   [runFiles.notes]: noteShape,
+  [runFiles.logTimes]: logTimeShape,
   [runFiles.observations]: observationShape,
 };
 
