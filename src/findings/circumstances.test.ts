@@ -148,6 +148,10 @@ describe('the headline of a violation', () => {
     const unconfirmedRead = mistake(2000, { explains: 'stale-read' });
     expect(headline(missed('lost-write', 1000, 5000), unconfirmedRead)).toBe('n2 led without an entry');
     expect(headline(missed('stale-read', 1000, 5000), unconfirmedRead)).toBe('Stale read: n2 led without an entry');
+    const unsynced = mistake(2000, { explains: 'lost-write' });
+    const stale = missed('stale-read', 1000, 3000);
+    expect(headline(stale, unsynced)).toBe('n2 led without an entry');
+    expect(headline(stale, missed('lost-write', 4000, 5000, 'k2'), unsynced)).toBe('Lost write: n2 led without an entry');
   });
 });
 

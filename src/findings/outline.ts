@@ -9,7 +9,7 @@ type Results = Readonly<Record<string, CheckerResult>>;
 export interface Outline {
   /** The earliest finding. */
   readonly first: ReportedFinding;
-  /** The first wrong answer after it. Absent if `first` is one itself, or if clients saw nothing wrong. */
+  /** The wrong answer that followed it. Absent if `first` is one itself, or if clients saw nothing wrong. */
   readonly harm?: ReportedFinding;
   /** The other findings in their order. They may be consequences of the first. */
   readonly later: readonly ReportedFinding[];
@@ -21,8 +21,17 @@ export function outlineOf(results: Results): Outline | undefined {
     ({ checker, finding }) => results[checker]?.verdict === 'invalid' && !isKnown(finding),
   );
   if (first === undefined) return undefined;
-  const harm = isSeenByClients(first.finding) ? undefined : rest.find(({ finding }) => isSeenByClients(finding));
+  const harm = isSeenByClients(first.finding) ? undefined : harmAfter(first.finding, rest);
   return harm === undefined ? { first, later: rest } : { first, harm, later: rest.filter((each) => each !== harm) };
+}
+
+/** The first wrong answer that the finding can lead to, or else any. Within a scenario, an answer whose anomaly is certain says more. */
+function harmAfter(first: Finding, rest: readonly ReportedFinding[]): ReportedFinding | undefined {
+  const answers = rest.filter(({ finding }) => isSeenByClients(finding));
+  const linked = answers.filter(({ finding }) => leadsTo(first, finding));
+  const scenarioOf = (reported: ReportedFinding | undefined): string | undefined => reported?.finding.scenarios?.[0]?.name;
+  const certain = linked.find((each) => scenarioOf(each) === scenarioOf(linked[0]) && anomalyKindOf(each.finding) !== 'missed-write');
+  return certain ?? linked[0] ?? answers[0];
 }
 
 /**
@@ -36,7 +45,11 @@ export function describeViolation({ first, harm }: Pick<Outline, 'first' | 'harm
   return capitalize(describeFinding({ ...mistake, about: { ...about, anomaly } }, when));
 }
 
+/** Damaged data can show as any anomaly. A rule that only endangers data leads to the anomaly that it explains. */
 function leadsTo({ harm, about }: Finding, seen: Finding): boolean {
-  if (harm !== undefined || about?.isConsequence === true || about?.explains === 'lost-write') return true;
-  return about?.explains !== undefined && anomalyKindOf(seen) !== 'lost-write';
+  if (harm !== undefined || about?.isConsequence === true) return true;
+  if (about?.explains === undefined) return false;
+  const kind = anomalyKindOf(seen);
+  if (kind === undefined || kind === 'missed-write') return true;
+  return (kind === 'lost-write') === (about.explains === 'lost-write');
 }

@@ -355,8 +355,10 @@ function requireUnchangedPlans(flags: RunFlags, refused: readonly (keyof RunFlag
 
 /** A single plan keeps its name. */
 async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign> {
-  const { scenario, ...others } = flags;
-  requireUnchangedPlans(others, [...selectionFlags, ...entryFlags]);
+  const { scenario, timeLimit, ...others } = flags;
+  // Only a scenario can be repeated for another time than the plan has.
+  requireUnchangedPlans(scenario === undefined ? flags : others, [...selectionFlags, ...entryFlags]);
+  const limitMs = timeLimit === undefined ? undefined : parsePositiveDuration(timeLimit, '--time-limit');
   const { plan: read, systems } = await readPlan(file, flags.world);
   requireRealJobs(flags, flags.world ?? read.world);
   await enterWorld(flags.world ?? read.world);
@@ -366,15 +368,15 @@ async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign>
   const expansion = expandStored(withCurrentKnown(read, known), systems, flags);
   const { plan } = expansion;
   const commandWith = (only: string | undefined): string =>
-    `npx faultline run ${sameArguments(file, others, [['--world', flags.world], ...variables(flags), ['--scenario', only]])}`;
+    `npx faultline run ${sameArguments(file, others, [['--world', flags.world], ...variables(flags), ['--scenario', only], ['--time-limit', timeLimit]])}`;
   const runs: PlannedRun[] =
     scenario === undefined
       ? [{ expansion, reproduce: () => commandWith(undefined), scenarioBase: commandWith(undefined) }]
-      : splitPlanByScenario(expansion, splitList(scenario), systems).map((each) => ({
+      : splitPlanByScenario(expansion, splitList(scenario), systems, limitMs).map((each) => ({
           expansion: each,
           reproduce: () => commandWith(each.plan.aims?.only?.name),
         }));
-  const definition = definitionOf([], scenario === undefined ? plan : { plan, scenario });
+  const definition = definitionOf([], scenario === undefined ? plan : { plan, scenario, ...defined({ limitMs }) });
   return {
     suite: scenario === undefined ? plan.name : takeName(plan.name, new Set(), '-scenarios'),
     file,

@@ -3,7 +3,7 @@
  * selected, sharded, repeated and reported like any other.
  */
 import type { ExploreStrategy } from '../../campaign/index.ts';
-import { badInput, planNameLengthMax, planNamePattern, type ScenarioSelection, type Systems } from '../../core/index.ts';
+import { badInput, type Ms, planNameLengthMax, planNamePattern, type ScenarioSelection, type Systems } from '../../core/index.ts';
 import {
   type Expansion,
   type Overrides,
@@ -140,7 +140,7 @@ export function selectionForScenarios(
 }
 
 /** A run for each scenario of `--scenario`, with the system, load and checks of a stored plan. */
-export function splitPlanByScenario({ plan, system }: Expansion, names: readonly string[], systems: Systems): Expansion[] {
+export function splitPlanByScenario({ plan, system }: Expansion, names: readonly string[], systems: Systems, limitMs?: Ms): Expansion[] {
   const { aims, name } = plan;
   if (names.length === 0) throw noScenario();
   if (aims === undefined)
@@ -148,7 +148,8 @@ export function splitPlanByScenario({ plan, system }: Expansion, names: readonly
   const taken = new Set<string>();
   return [...new Set(names)].map((scenario) => {
     const named = { ...plan, aims, name: takeName(name, taken, `-${scenario}`) };
-    return resolvePlan(withOnlyScenario(named, scenario, system), systems);
+    const alone = withOnlyScenario(named, scenario, system);
+    return resolvePlan({ ...alone, phases: { ...alone.phases, safetyMs: limitMs ?? alone.phases.safetyMs } }, systems);
   });
 }
 

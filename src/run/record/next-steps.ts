@@ -2,6 +2,7 @@
 import { join, relative } from 'node:path';
 import { defined, type Finding, type NextSteps, type Plan, type RunSummary } from '../../core/index.ts';
 import { quote } from '../../report/index.ts';
+import { registry } from '../../scenarios/index.ts';
 import { runFiles } from '../../store/index.ts';
 
 interface Violation {
@@ -13,6 +14,8 @@ interface Violation {
 }
 
 const SCENARIO_OPTION = ' --scenario ';
+/** Elections are partly chance, so a few repetitions often miss the bug. This is the longest time that a scenario gets by default. */
+const LIMIT_OF_FAILOVERS = ' --time-limit 40s';
 
 /** Undefined if there is no next step. */
 export function nextStepsOf(violation: Violation): NextSteps | undefined {
@@ -21,7 +24,9 @@ export function nextStepsOf(violation: Violation): NextSteps | undefined {
   const variables = (plan.system.env ?? []).map((name) => ` --env ${quote(name)}`).join('');
   const base = violation.scenarioBase ?? (dir && `${runPlanIn(dir)}${variables}`);
   const names = plan.aims?.only === undefined ? (first?.scenarios ?? []).map(({ name }) => name) : [];
-  const scenario = names.length > 0 ? base?.concat(SCENARIO_OPTION, quote(names.join(','))) : undefined;
+  const hasFailover = registry.some(({ scenario, group }) => group === 'failover' && names.includes(scenario.name));
+  const limit = hasFailover && base?.includes(' --time-limit ') === false ? LIMIT_OF_FAILOVERS : '';
+  const scenario = names.length > 0 ? base?.concat(SCENARIO_OPTION, quote(names.join(',')), limit) : undefined;
   const shrink = dir === undefined || plan.isShrunk === true ? undefined : `${shrinkOf(dir)}${variables}`;
   return (scenario ?? shrink) === undefined ? undefined : defined({ scenario, shrink, dir });
 }
