@@ -13,7 +13,7 @@ import {
   type RunSummary,
 } from '../core/index.ts';
 import { type CampaignDocument, collectCampaign, renderCampaign } from '../report/index.ts';
-import { buildId, stepsOf } from '../run/index.ts';
+import { buildId, toldStepsOf } from '../run/index.ts';
 import {
   campaignPageOf,
   replaceCampaign,
@@ -148,7 +148,7 @@ function withError(summary: CampaignSummary, error: FaultlineError): CampaignSum
 export function renderCampaignPage(document: CampaignDocument, file: string): string {
   const from = dirname(resolve(file));
   const linkOf = ({ dir }: RunSummary): string | undefined => (dir === undefined ? undefined : linkTo(from, dir));
-  return renderCampaign(collectCampaign(document, { linkOf, stepsOf }));
+  return renderCampaign(collectCampaign(document, { linkOf, stepsOf: toldStepsOf }));
 }
 
 /**

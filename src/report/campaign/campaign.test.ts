@@ -54,7 +54,7 @@ describe('the headline and the groups of a campaign', () => {
     const leading = { checker: 'linearizability', rule: 'not-linearizable', kind: 'stale-read' };
     const dated = { ...leading, when: { fromMs: 1000, toMs: 1500 }, scenarios: [{ name: 'deposed-leader', description: 'It returns.' }] };
     const document = makeCampaign('violation', [stale(4, 'k9', { leading: dated, explanation: 'process 53 read k9.' })]);
-    const told = collectCampaign(document, { linkOf, stepsOf: () => [['Client 23 read k9.']] });
+    const told = collectCampaign(document, { linkOf, stepsOf: () => ({ first: ['Client 23 read k9.'], harm: [] }) });
     expect(told.groups[0]).toMatchObject({ when: 'between 1.00 s and 1.50 s', scenarios: dated.scenarios, steps: ['Client 23 read k9.'] });
     expect(JSON.stringify([told.lede, { ...told.groups[0], first: null }])).not.toContain('process 53');
     expect(pageOf(document).groups[0]).toMatchObject({ example: '', steps: [], checkerMessage: 'process 53 read k9.' });

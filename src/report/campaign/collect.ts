@@ -21,13 +21,12 @@ import {
   overviewRows,
   plural,
   runStates,
-  type Step,
   stateOfRun,
   sumOfCounts,
   whySkipped,
 } from '../words/index.ts';
 import { CoverageCounts, gridsOf } from './coverage.ts';
-import { classesOf, describeGroup } from './describe-group.ts';
+import { classesOf, describeGroup, noSteps, type ToldSteps } from './describe-group.ts';
 import { groupRuns, type RunGroup } from './group-runs.ts';
 import type { CampaignPage, ControlRow, EntryRow, RunRow, ScenarioRow } from './page-data.ts';
 import { RUNS_LISTED_MAX } from './run-list.ts';
@@ -41,12 +40,12 @@ const GROUPS_WITH_STEPS_MAX = 5;
 export interface CollectOptions {
   /** Path of a run's own page, relative to this page; undefined if there is none. */
   readonly linkOf: (run: RunSummary) => string | undefined;
-  /** The numbered steps of each finding of a run. Default: none. */
-  readonly stepsOf?: (run: RunSummary) => readonly (readonly Step[])[];
+  /** Default: no run has steps. */
+  readonly stepsOf?: (run: RunSummary) => ToldSteps;
 }
 
 /** Builds the data of a campaign's page from the results of the campaign. */
-export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = () => [] }: CollectOptions): CampaignPage {
+export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = () => noSteps }: CollectOptions): CampaignPage {
   const { summary, suite, startedAt, reasons } = document;
   const { outcome, runs, gate = [], shard, part } = summary;
   const counts = countRuns(document);
@@ -59,7 +58,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
   const entries = entriesOf(document);
   const shown = groups.slice(0, GROUPS_MAX);
   const stepsOfGroup = ({ runs: [first] }: RunGroup, i: number) =>
-    first === undefined || i >= GROUPS_WITH_STEPS_MAX ? [] : stepsOf(first);
+    first === undefined || i >= GROUPS_WITH_STEPS_MAX ? noSteps : stepsOf(first);
   return {
     format: 1,
     suite,

@@ -10,14 +10,21 @@ const TEXT_CHARS_MAX = 600;
 const STEPS_MAX = 20;
 const LATER_KINDS_MAX = 20;
 
-/** `steps`: those of each finding of the first run, in the order of the findings. */
-export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRow, steps: readonly (readonly Step[])[]): FindingGroup {
+/** The numbered steps of a run's first finding, and of its harm. Each list may be empty. */
+export interface ToldSteps {
+  readonly first: readonly Step[];
+  readonly harm: readonly Step[];
+}
+
+export const noSteps: ToldSteps = { first: [], harm: [] };
+
+export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRow, steps: ToldSteps): FindingGroup {
   const { state, title, runs, count } = group;
   const [first] = runs;
   if (first === undefined) throw new RangeError('a group has at least one run');
   const { leading } = first;
   const explanation = (leading === undefined && count > 1 ? undefined : first.explanation) ?? explainRun(first);
-  const hasOwnSteps = (steps[0]?.length ?? 0) > 0;
+  const hasOwnSteps = steps.first.length > 0;
   const isWrongAnswer = leading?.kind !== undefined;
   const text = textAfterTitle(title, brief(explanation, EXAMPLE_CHARS_MAX));
   return {
@@ -30,7 +37,7 @@ export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRo
     })),
     example: hasOwnSteps || isWrongAnswer ? '' : text,
     ...(isWrongAnswer && !hasOwnSteps && { checkerMessage: text }),
-    steps: steps.find(({ length }) => length > 0)?.slice(0, STEPS_MAX) ?? [],
+    steps: (hasOwnSteps ? steps.first : steps.harm).slice(0, STEPS_MAX),
     log: failedNodeLines(first).join('\n'),
     later: describeLater(group),
     commands: commandsOf(first),

@@ -6,6 +6,7 @@ import {
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
+  orUndefined,
   type Plan,
   type ResolvedSystem,
   type RunSummary,
@@ -15,7 +16,7 @@ import {
   type TraceEvent,
   type TraceItem,
 } from '../../core/index.ts';
-import { anomalyKindOf, outlineOf, transactionsOf } from '../../findings/index.ts';
+import { anomalyKindOf, findingsInOrder, outlineOf, transactionsOf } from '../../findings/index.ts';
 import {
   collectReport,
   type ExportFormat,
@@ -54,6 +55,16 @@ const stepsByRun = new WeakMap<RunVerdict | RunSummary, Steps>();
 /** The steps that the page of a run shows for each finding, read from the run's folder. Empty if the folder cannot be read. */
 export function stepsOf(run: RunVerdict | RunSummary): Steps {
   return getOrInsert(stepsByRun, run, () => readSteps(run));
+}
+
+/** Of those steps, the ones of the run's first finding and of its harm. */
+export function toldStepsOf(run: RunSummary): Record<'first' | 'harm', Steps[number]> {
+  const steps = stepsOf(run);
+  const { dir } = run;
+  if (dir === undefined || steps.length === 0) return { first: [], harm: [] };
+  const results = orUndefined(() => openRun(dir, parsePlan).verdict())?.results ?? {};
+  const harm = outlineOf(results)?.harm?.finding;
+  return { first: steps[0] ?? [], harm: steps[findingsInOrder(results).findIndex(({ finding }) => finding === harm)] ?? [] };
 }
 
 function readSteps(run: RunVerdict | RunSummary): Steps {

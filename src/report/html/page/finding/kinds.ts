@@ -8,7 +8,7 @@ export interface FindingKind {
   readonly number: number;
   /** `first`, `harm` and `later` are those of `Outline`. `other`: it is known, or proves no violation. */
   readonly part: 'first' | 'harm' | 'later' | 'other';
-  /** Indexes into the run's findings, the earliest first. */
+  /** Indexes into the run's findings, the earliest first, unless the harm is a later one. */
   readonly findings: readonly [number, ...number[]];
 }
 
@@ -29,8 +29,10 @@ function sortIntoKinds({ data: { plan, verdict }, findings }: Run): FindingKind[
     if (index === 0) return 'first';
     return found.finding === harm ? 'harm' : 'later';
   };
+  const harmIndex = findings.findIndex(({ finding }) => finding === harm);
   const order = ['first', 'harm', 'later', 'other'];
   return [...byClass.values()]
+    .map((same) => (same.includes(harmIndex) && same[0] !== 0 ? [harmIndex, ...same.filter((index) => index !== harmIndex)] : same))
     .map(([head = 0, ...repeats]) => ({ part: partOf(head), findings: [head, ...repeats] as const }))
     .sort((a, b) => order.indexOf(a.part) - order.indexOf(b.part))
     .map((kind, i) => ({ ...kind, number: i + 1 }));
