@@ -90,7 +90,10 @@ function statesOf(finding: Finding, endMs: Ms, checker: string, { history, fault
     const committedOf = ({ nodes }: FindingState): number | undefined => nodes.find(({ node }) => node === read.node)?.committed;
     const atCall = committedOf(stateAt('answer', read.fromMs, read.node));
     const committedAtCall = atCall !== undefined && atCall < (committedOf(answer) ?? 0) ? atCall : undefined;
-    return [stateAt('write', write.toMs, write.node), { ...answer, ...defined({ committedAtCall }) }];
+    const acknowledged = stateAt('write', write.toMs, write.node);
+    // The nodes may have been stopped while the acknowledgement was on its way.
+    const written = acknowledged.nodes.length > 0 ? acknowledged : stateAt('write', write.fromMs, write.node);
+    return [written, { ...answer, ...defined({ committedAtCall }) }];
   }
   const answer = wrongAnswerOf(finding)?.answer;
   return [answer === undefined ? stateAt('finding', endMs, finding.node) : stateAt('answer', endMs, answer.node)];

@@ -7,16 +7,13 @@ const TITLE_CHARS_MAX = 160;
 /** The parts of a finding that its description uses. */
 type DescribedFinding = Pick<Finding, 'rule' | 'key' | 'evidence' | 'title' | 'about' | 'cause' | 'harm'>;
 
-/**
- * One sentence for a finding: the name of the anomaly, what is wrong, with its key and node, and the cause if known. `when` (` at 3.14 s`)
- * is inserted before the cause.
- */
-export function describeFinding(finding: DescribedFinding, when = ''): string {
+/** One sentence for a finding: the name of the anomaly, what is wrong, with its key and node, and the cause if known. */
+export function describeFinding(finding: DescribedFinding): string {
   const { clause } = finding.cause ?? {};
-  const what = `${describeWhat(finding)}${when}`;
+  const what = describeWhat(finding);
   if (clause === undefined) return what;
-  // `a write that n1 had acknowledged before it was killed` needs no comma, unless there is a time in between.
-  return clause.startsWith('before ') && when === '' ? `${what} ${clause}` : `${what}, ${clause}`;
+  // `a write that n1 had acknowledged before it was killed` needs no comma.
+  return clause.startsWith('before ') ? `${what} ${clause}` : `${what}, ${clause}`;
 }
 
 function describeWhat(finding: DescribedFinding): string {

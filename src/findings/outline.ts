@@ -36,13 +36,13 @@ function harmAfter(first: Finding, rest: readonly ReportedFinding[]): ReportedFi
 
 /**
  * The headline of a violation: `Lost write: n4 led term 4 without an entry that n2 had committed`. The harm is named only if the first
- * finding is of a kind that leads to it. `when` is as in `describeFinding`.
+ * finding is of a kind that leads to it.
  */
-export function describeViolation({ first, harm }: Pick<Outline, 'first' | 'harm'>, when = ''): string {
+export function describeViolation({ first, harm }: Pick<Outline, 'first' | 'harm'>): string {
   const anomaly = harm !== undefined && leadsTo(first.finding, harm.finding) ? nameOfAnomaly(harm.finding) : undefined;
-  if (anomaly === undefined) return describeFinding(first.finding, when);
+  if (anomaly === undefined) return describeFinding(first.finding);
   const { harm: _, about, ...mistake } = first.finding;
-  return capitalize(describeFinding({ ...mistake, about: { ...about, anomaly } }, when));
+  return capitalize(describeFinding({ ...mistake, about: { ...about, anomaly } }));
 }
 
 /** Damaged data can show as any anomaly. A rule that only endangers data leads to the anomaly that it explains. */

@@ -1,58 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { FaultStep, Finding, HistoryEvent, TraceEvent } from '../../core/index.ts';
+import type { FaultStep, Finding, HistoryEvent } from '../../core/index.ts';
 import { collectReport } from '../data/index.ts';
 import { makeRun } from '../test-runs/index.ts';
 import { openRun } from './run.ts';
 import { storyOf } from './story.ts';
 
 const base = makeRun({ operationCount: 10, outcome: 'pass' });
-const finding: Finding = {
-  rule: 'exactly-once',
-  message: 'A write took effect twice.',
-  about: { title: 'a request took effect twice' },
-  events: [2],
-};
-
-/** n2 leads from 50 ms on, and the fault affects it from 100 to 200 ms; the finding is about a call at 150 ms. */
-function headlineUnder(step: FaultStep, more: Partial<Finding> = {}): string | undefined {
-  const event = (index: number, ms: number, fields: object): HistoryEvent => ({ index, time: ms * 1e6, ...fields }) as HistoryEvent;
-  const nemesis = { process: 'nemesis', type: 'info' };
-  const call = { process: 0, f: 'get', key: 'k', value: null };
-  const lead: TraceEvent = { node: 'n2', boot: 1, seq: 2, at: 50, event: 'lead', term: 3 };
-  const boots = base.plan.system.nodes.map((node): TraceEvent => ({ node, boot: 1, seq: 1, at: 1, event: 'boot', term: 0 }));
-  const data = collectReport({
-    ...base,
-    plan: { ...base.plan, faults: [step] },
-    verdict: { ...base.verdict, faults: [] },
-    history: [
-      event(0, 0, { ...nemesis, f: 'phase', value: { name: 'safety' } }),
-      event(1, 100, { ...nemesis, f: 'fault-begin', value: { id: step.id, kind: step.kind, target: ['n2'] } }),
-      event(2, 150, { ...call, type: 'invoke' }),
-      event(3, 151, { ...call, type: 'ok' }),
-      event(4, 200, { ...nemesis, f: 'fault-end', value: { id: step.id, state: 'in-force', effect: null } }),
-      event(5, 1000, { ...nemesis, f: 'phase', value: { name: 'stop' } }),
-    ],
-    trace: [...boots, lead],
-    monotonicStartMs: 0,
-  });
-  return storyOf(openRun(data), { ...finding, ...more })?.headline;
-}
-
-describe('the headline of a finding', () => {
-  const when = { atMs: 0 };
-
-  it('does not name a fault that is not a known cause', () => {
-    for (const kind of ['kill', 'disk-loss', 'pause'] as const)
-      expect(headlineUnder({ id: 'f', kind, target: 'leader', when })).toBe('A request took effect twice, called at 0.15 s');
-  });
-
-  it('names the known cause', () => {
-    const cause = { clause: 'after n2 was killed', faults: ['f'] };
-    expect(headlineUnder({ id: 'f', kind: 'kill', target: 'leader', when }, { cause })).toBe(
-      'A request took effect twice, called at 0.15 s, after n2 was killed',
-    );
-  });
-});
 
 /** A write is done at 101 ms, the fault affects all nodes from 110 to 120 ms, and a read at 130 ms misses the write. */
 function missedWriteAfter(kind: FaultStep['kind'], more: Partial<Finding> = {}): ReturnType<typeof storyOf> {
@@ -89,12 +42,10 @@ function missedWriteAfter(kind: FaultStep['kind'], more: Partial<Finding> = {}):
 describe('an answer that misses a write', () => {
   it('is explained by a known cause that ended before the answer', () => {
     const story = missedWriteAfter('power-cut', { cause: { clause: 'after all 5 nodes lost power', faults: ['f'] } });
-    expect(story?.headline).toMatch(/, after all 5 nodes lost power$/);
-    expect(story?.sentences.join(' ')).toContain('lost power');
+    expect(story?.sentences).toContain('All 5 nodes lost power, from 0.11 s to 0.12 s (f).');
   });
 
   it('is not explained by a pause that had ended', () => {
-    expect(missedWriteAfter('pause')?.headline).not.toContain('paused');
     expect(missedWriteAfter('pause')?.sentences.join(' ')).not.toContain('paused');
   });
 });
@@ -122,7 +73,6 @@ it('a lost write is explained by the answer that misses it', () => {
   const anomaly = { kind: 'lost-write', missed: { invoke: 3 }, wrote: null, witness: { invoke: 7 }, answer: { invoke: 5 } };
   const evidence = { order: [], stuck: 1, anomaly };
   const story = storyOf(openRun(data), { rule: 'not-linearizable', message: 'Wrong.', key: 'k', events: [1, 2], evidence });
-  expect(story?.headline).toMatch(/^Lost write: key k lost a write that was acknowledged at 0\.20 s/);
   expect(story?.sentences.join(' ')).toContain('called at 0.300 s, 99 ms after that write was done');
   expect(story?.sentences).toContain(
     'It did not come back: client 2 read k at n1, called at 0.400 s, and saw "older" at 0.401 s. The write is gone.',
@@ -149,7 +99,6 @@ it('a failed write that was seen comes first, then the answer with its value', (
   const anomaly = { kind: 'failed-write-seen', missed: null, wrote: { invoke: 1, f: 'put', input: 'new', node: 'n1' }, witness: null };
   const evidence = { order: [], stuck: 3, anomaly };
   const story = storyOf(openRun(data), { rule: 'not-linearizable', message: 'Wrong.', key: 'k', events: [1, 3], evidence });
-  expect(story?.headline).toBe('Aborted read: a write to k that was reported as failed took effect, and a client saw "new" at 0.20 s');
   expect(story?.sentences.slice(0, 2)).toEqual([
     'Client 0 wrote "new" to k at n1 at 0.100 s, and was told that it failed.',
     'Client 1 read k at n2 at 0.200 s and saw "new" at 0.201 s. Only a call that was reported as failed wrote that value.',

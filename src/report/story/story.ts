@@ -1,13 +1,5 @@
 import { type AnomalyKind, type Finding, type FindingState, type Json, nameKey, type TransactionView } from '../../core/index.ts';
-import {
-  anomalyKindOf,
-  describeFinding,
-  describeState,
-  describeWhen,
-  operationsOf,
-  transactionsOf,
-  wrongAnswerOf,
-} from '../../findings/index.ts';
+import { anomalyKindOf, describeState, operationsOf, transactionsOf, wrongAnswerOf } from '../../findings/index.ts';
 import type { FaultInterval, ReportData, TraceLine } from '../data/index.ts';
 import {
   brief,
@@ -23,13 +15,11 @@ import {
 import { readExplanation, rowOf } from './explanation.ts';
 import { epochText, type OperationRows, openRun, type Run, roleAgeMs, roleAt, stateAt } from './run.ts';
 
-const HEADLINE_CHARS_MAX = 260;
 const NO_FAULT = 'No fault was active in that time.';
 const REMOVALS_DESCRIBED_MAX = 4;
 
 /** The explanation of a finding: what happened, when, and under which faults, for readers who do not know the tool. */
 export interface Story {
-  readonly headline: string;
   /** Whole sentences, in the order in which the affected client experienced the events. */
   readonly sentences: readonly string[];
   /** The role of each operation in the story, by row. */
@@ -87,15 +77,9 @@ function clientStory(run: Run, finding: Finding, kind: AnomalyKind, stuck: numbe
     states: finding.states ?? [],
   };
   return {
-    headline: brief(readable(describeFinding(finding, whenOf(run, rows))), HEADLINE_CHARS_MAX),
     sentences: sentencesOf(run, rows),
     parts: partsOf(run, finding),
   };
-}
-
-/** The time that the page adds to the sentence shared by all outputs. For a lost write it is the time of its acknowledgement. */
-function whenOf(run: Run, { kind, stuck, missed }: FindingRows): string {
-  return ` at ${formatSeconds(run.endMs(kind === 'lost-write' && missed !== undefined ? missed : stuck))}`;
 }
 
 /** The answer that misses the write may itself prove the loss: a read by its value, a change because it succeeded on the older value. */
@@ -228,17 +212,9 @@ export function partsOf(run: OperationRows, finding: Finding): ReadonlyMap<numbe
   return parts;
 }
 
-/** The checker's message describes what the nodes did; the story adds the time. */
+/** The checker's message tells what the nodes did, so there are no steps. */
 function nodeStory(run: Run, finding: Finding): Story | undefined {
-  const anchor = anchorOf(run, finding);
-  if (anchor === undefined) return undefined;
-  // An operation lasts from its call to its answer, and nothing says when it took effect.
-  const when = anchor.row === undefined ? `at ${formatSeconds(anchor.atMs)}` : `called at ${formatSeconds(run.startMs(anchor.row))}`;
-  return {
-    headline: brief(readable(describeFinding(finding, `, ${describeWhen(finding) ?? when}`)), HEADLINE_CHARS_MAX),
-    sentences: [],
-    parts: partsOf(run, finding),
-  };
+  return anchorOf(run, finding) === undefined ? undefined : { sentences: [], parts: partsOf(run, finding) };
 }
 
 /** The operations of a finding, as rows of the run. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { replayRun } from '../../campaign/sim/index.ts';
 import type { FaultStep, Plan, RunSummary, RunVerdict, TraceEvent } from '../../core/index.ts';
-import { leadingFinding } from '../../findings/index.ts';
+import { leadingFinding, outlineOf } from '../../findings/index.ts';
 import {
   type CampaignDocument,
   collectReport,
@@ -60,15 +60,13 @@ const lostWrite: Plan = {
   faults: [isolated('f0', 700), { id: 'f1', kind: 'power-cut', target: 'all', when: { atMs: 1900 }, forMs: 200 }],
 };
 
+const historyAlone = { checkers: ['linearizability'] };
+
 describe.each([
-  ['stale reads', staleReads, 'stale-read', /^Stale read: n\d answered a read of k\d+ with an old value$/],
-  [
-    'stale reads and a lost write',
-    lostWrite,
-    'lost-write',
-    /^Lost write: key k\d+ lost a write that n\d had acknowledged before all 3 nodes lost power$/,
-  ],
-] as const)('a recorded run with wrong answers for several keys: %s', (_, plan, kind, words) => {
+  ['by the history', { ...staleReads, ...historyAlone }, 'linearizability', /^Stale read.*: .*a read of k\d+ /],
+  ['by the trace', staleReads, 'raft-safety', /^Stale read: n\d answered a read without asking/],
+  ['with two bugs', lostWrite, 'raft-safety', /^Lost write: n\d acknowledged an entry before it was on disk$/],
+] as const)('a recorded run with wrong answers for several keys: %s', (_, plan, checker, words) => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-headline-'));
   let dir = '';
   let verdict: RunVerdict;
@@ -100,9 +98,9 @@ describe.each([
     const { findings = [] } = verdict.results['linearizability'] ?? {};
     expect(new Set(findings.map(({ key }) => key)).size).toBeGreaterThan(2);
     expect(headline).toMatch(words);
-    const lead = leadingFinding(verdict.results)?.finding ?? expect.fail();
-    expect(summary.leading).toEqual({ checker: 'linearizability', rule: 'not-linearizable', kind });
-    expect(headline).toContain(lead.key);
+    const first = leadingFinding(verdict.results)?.finding ?? expect.fail();
+    expect(summary.leading).toMatchObject({ checker, rule: first.rule, when: first.when });
+    for (const { when } of findings) expect(first.when?.fromMs).toBeLessThanOrEqual(when?.toMs ?? 0);
   });
 
   it('has the same headline in the terminal, Markdown, JUnit and annotations', () => {
@@ -125,27 +123,19 @@ describe.each([
     expect(formatReplay(replay, { color: false })).toContain(`outcome   violation: ${headline}\n`);
   });
 
-  it('has the same headline in `serve` and on the page, which adds the time', () => {
-    const page = openPage(data);
-    expect(page.findings[0]?.title).toBe(headline);
-    const story = storyOf(page, page.findings[0]?.finding ?? expect.fail());
-    expect(story?.headline).toMatch(/ at \d\.\d\d s/);
-    const withoutCommas = (text: string | undefined) => text?.replaceAll(',', '');
-    expect(withoutCommas(story?.headline.replace(/ at \d\.\d\d s/, ''))).toBe(withoutCommas(headline));
-    const shown = readVerdict(dir);
-    expect(shown).toMatchObject({ headline });
-    expect(shown !== undefined && 'findings' in shown ? shown.findings.map(({ title }) => title) : []).toContain(headline);
+  it('has the same headline in `serve`', () => {
+    expect(readVerdict(dir)).toMatchObject({ headline });
   });
 
   it('has the same numbered steps in the terminal as on the page', () => {
-    const page = openPage(data);
-    const sentences = storyOf(page, page.findings[0]?.finding ?? expect.fail())?.sentences ?? [];
+    const { first, harm = first } = outlineOf(verdict.results) ?? expect.fail();
+    const sentences = storyOf(openPage(data), harm.finding)?.sentences ?? [];
     expect(sentences.length).toBeGreaterThan(2);
     const steps = sentences.map((sentence, i) => `    ${i + 1}. ${sentence}\n`).join('');
     const text = formatVerdict(verdict, { color: false, stepsOf });
-    expect(text).toContain(`VIOLATION  ${headline}\n\n${steps}`);
+    expect(text).toContain(steps);
     expect(text).not.toMatch(/process \d/i);
-    expect(formatRuns(campaign, { color: false, stepsOf })).toContain(steps);
+    expect(formatRuns(campaign, { color: false, stepsOf, verdictOf: () => verdict })).toContain(steps);
   });
 
   it("has the checker's message in the terminal if its folder is gone", () => {

@@ -30,7 +30,8 @@ export const recovery: FullScenario<{ readonly name: string; readonly service: S
     const hidden = hiddenRecovery(service, view);
     const proofs = service.nodes.flatMap((node) => {
       const fault = faultWithoutRestart(node, view);
-      return fault === undefined ? [] : [`${node} after ${fault}`];
+      if (fault === undefined) return [];
+      return `${node} after ${fault.startsWith('core-') ? 'the majority phase' : fault}`;
     });
     if (hidden === undefined && proofs.length === 0) return undefined;
     const text = {
