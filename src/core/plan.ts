@@ -7,7 +7,7 @@ import type { KnownFinding } from './known.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
 import type { QueuePromises } from './queue-promises.ts';
-import type { ScenarioSelection } from './scenario-result.ts';
+import type { ScenarioSelection, ScenarioTurn } from './scenario-result.ts';
 import type { ServicePlan } from './services.ts';
 import type { ClockRule, Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
@@ -75,6 +75,8 @@ export interface AimsPlan {
   readonly isChecked?: true;
   /** The run repeats this scenario, and has no other faults. */
   readonly only?: ScenarioSelection;
+  /** What `shrink` has kept of a run: each repeat has these scenarios in this order. The last one is that of `only`. */
+  readonly turns?: readonly ScenarioTurn[];
   /** For how long faults may be added after `safetyMs`. 0 if the user's time limit is short: goals are then not required. */
   readonly overtimeMs: Ms;
   /**
@@ -87,6 +89,11 @@ export interface AimsPlan {
 /** Whether the run goes on after its time limit until the goals of its faults are met. */
 export function pursuesGoals({ aims }: Pick<Plan, 'aims'>): boolean {
   return aims !== undefined && aims.overtimeMs > 0;
+}
+
+/** The scenarios of a plan that has no other faults. Undefined for any other plan. */
+export function turnsIn({ aims }: Pick<Plan, 'aims'>): readonly ScenarioTurn[] | undefined {
+  return aims?.only === undefined ? undefined : (aims.turns ?? [{ name: aims.only.name }]);
 }
 
 /** The operations that a run must send, however long they take. Undefined if the time limit ends the load. */
@@ -124,6 +131,8 @@ export interface CorePlan {
   readonly stops: readonly CoreStop[];
   /** One-way cuts inside the core. A majority of all nodes must keep every link among themselves. */
   readonly cuts: readonly Link[];
+  /** Set by `shrink`: the scenario `majority-serves` moves a stop to the node that leads then, unless that has one. */
+  readonly stopsLeader?: true;
 }
 
 /** `dead`: killed. `cut-off`: running, with every link to and from other nodes cut. Otherwise a kind of fault: the node lies in this way. */

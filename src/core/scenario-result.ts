@@ -16,6 +16,8 @@ export interface ScenarioResult {
   readonly description?: string;
   /** Absent if the scenario concerns the whole cluster, or has no place. */
   readonly place?: string;
+  /** The name that selects the place in a plan, like `kill/api`. Absent if `place` is, and in runs of earlier releases. */
+  readonly placeName?: string;
   readonly state: ScenarioState;
   /** The evidence if it was tested, and otherwise what was missing. A clause without a full stop. */
   readonly detail: string;
@@ -32,4 +34,11 @@ export interface ScenarioSelection {
   readonly name: string;
   /** True if the user has named it: the run is inconclusive unless it is triggered. False under `all`, where it is then skipped. */
   readonly isRequired: boolean;
+}
+
+/** A scenario in a shrunk plan. */
+export interface ScenarioTurn {
+  readonly name: string;
+  /** A `placeName`. Absent: each of its places. */
+  readonly place?: string;
 }

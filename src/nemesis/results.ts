@@ -31,7 +31,8 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const remarks = [...runner.remarks, ...scheduleRemarks(runner)];
   if (aims?.only !== undefined) {
     const bestFirst = standings.toSorted((a, b) => rankOf(b) - rankOf(a));
-    return { goals: goalsOfOne(aims.only, bestFirst), results: bestFirst.map(({ result }) => result), remarks };
+    const own = bestFirst.filter(({ result }) => result.scenario === aims.only?.name);
+    return { goals: goalsOfOne(aims.only, own), results: bestFirst.map(({ result }) => result), remarks };
   }
 
   const goals = byKind(standings, runner).flatMap((standing) => standing.goal ?? []);

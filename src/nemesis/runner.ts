@@ -28,7 +28,7 @@ import type { RunView, ServiceLink } from './run-view.ts';
 import { type CallResult, ownChecks, ScenarioCall, type ScenarioChecks } from './scenario-call.ts';
 import { type Attempt, nameOfPlace, ScenarioCase } from './scenario-case.ts';
 import { createScenarioView, serviceNamed } from './scenario-view.ts';
-import { selectedScenarios } from './selection.ts';
+import { hasTurn, selectedScenarios } from './selection.ts';
 
 /** Each fault costs time in proportion to those before it. */
 const SCENARIO_FAULTS_MAX = 10_000;
@@ -78,7 +78,7 @@ export class ScenarioRunner {
     const ours = selectedScenarios(run).map(
       (registration) => new ScenarioCase({ ...common, scenario: registration.scenario, registration, view: this.view, checks: ownChecks }),
     );
-    const wanted = (run.system.catalog.scenarios ?? []).filter(({ name }) => (aims?.only?.name ?? name) === name);
+    const wanted = (run.system.catalog.scenarios ?? []).filter(({ name }) => hasTurn(run.plan, name));
     // Each gets its own view, so that a list that it sorts or empties changes nothing for the others.
     const ofModule = wanted.map(
       (scenario) =>

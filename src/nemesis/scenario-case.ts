@@ -17,7 +17,7 @@ import { ADVICE_IF_NOT_DURABLE, type Registration } from '../scenarios/index.ts'
 import type { Replicas } from './replicas.ts';
 import type { RunView } from './run-view.ts';
 import type { CallResult, ScenarioChecks } from './scenario-call.ts';
-import type { Obstacle } from './selection.ts';
+import { hasTurn, type Obstacle } from './selection.ts';
 
 const PLACES_MAX = 100;
 /** Evidence names at most this many faults one by one. */
@@ -136,7 +136,7 @@ export class ScenarioCase {
         }
         names.add(name);
       }
-      return places;
+      return places.filter((place) => hasTurn(this.#options.run.plan, scenario.name, nameOfPlace(place)));
     });
   }
 
@@ -181,7 +181,8 @@ export class ScenarioCase {
     const obstacle = place === undefined ? undefined : this.obstacleAt(place);
     const declared = place === undefined ? undefined : this.#declaredGoal(place);
     const isWhole = this.view.plan.system.services === undefined && name === this.view.services[0]?.name;
-    const result = { ...this.#resultOf(attempts, obstacle, declared), ...(!isWhole && { place: describePlace(name, declared) }) };
+    const where = isWhole ? {} : { place: describePlace(name, declared), placeName: name };
+    const result: ScenarioResult = { ...this.#resultOf(attempts, obstacle, declared), ...where };
     if (declared === undefined) {
       const usual = this.scenario.goal === undefined ? this.#usualGoal(name, result) : undefined;
       return { place, result, goal: usual, kind: undefined, attemptsMax: 0 };

@@ -1,5 +1,5 @@
 /** Which scenarios a plan selects, and what a pass says about the others. */
-import { declaresWhoServes, type Goal, goal, type Plan, type ScenarioResult } from '../core/index.ts';
+import { declaresWhoServes, type Goal, goal, type Plan, type ScenarioResult, type ScenarioTurn, turnsIn } from '../core/index.ts';
 import { type Registration, registry, type ScenarioGroup } from '../scenarios/index.ts';
 import type { RunView } from './run-view.ts';
 
@@ -22,10 +22,18 @@ const ADVICE_FOR_GROUP =
 
 /** A module's scenario takes the name from one of ours. */
 export function selectedScenarios({ plan, system }: RunView): Registration[] {
-  const name = plan.aims?.only?.name;
-  if (name === undefined) return registry.filter(({ group }) => hasGroup(plan, group));
-  if (system.catalog.scenarios?.some((scenario) => scenario.name === name) === true) return [];
-  return registry.filter(({ scenario }) => scenario.name === name);
+  if (turnsIn(plan) === undefined) return registry.filter(({ group }) => hasGroup(plan, group));
+  const ofModule = new Set(system.catalog.scenarios?.map(({ name }) => name));
+  return registry.filter(({ scenario: { name } }) => !ofModule.has(name) && hasTurn(plan, name));
+}
+
+/** False if the plan names its scenarios, and not this one, or not at this place. */
+export function hasTurn(plan: Plan, scenario: string, placeName?: string): boolean {
+  return turnsIn(plan)?.some((turn) => turn.name === scenario && (placeName === undefined || isAt(turn, placeName))) ?? true;
+}
+
+export function isAt({ place }: ScenarioTurn, placeName: string): boolean {
+  return place === undefined || place === placeName;
 }
 
 /** The goals of coverage follow from the record, so a written schedule has them too. */

@@ -35,6 +35,7 @@ export {
 } from './plan/expand.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';
 export { scenarioNamesOf, scenariosOfAll } from './plan/scenario-names.ts';
+export { withOnlyTurns } from './plan/scenarios.ts';
 export {
   builtInSystems,
   checkerNames,
@@ -54,5 +55,5 @@ export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } fr
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, scriptOf, stepsOf } from './record/write-report.ts';
 export { busyJobsOf, type JobLimit, jobLimitOf, spawnController, whyRepeatAlone } from './shared-machine.ts';
-export { type SimulatedRun, simulateRun } from './simulated-run.ts';
+export { type SimulatedRun, type SimulatedRunOptions, simulateRun } from './simulated-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';

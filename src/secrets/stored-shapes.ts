@@ -356,6 +356,7 @@ const scenario: FieldsOf<ScenarioResult> = {
   scenario: 'word',
   description: 'data',
   place: 'word',
+  placeName: 'word',
   state: 'own',
   detail: 'data',
   advice: 'data',

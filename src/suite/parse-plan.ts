@@ -294,6 +294,7 @@ const plan = z.strictObject({
       scenarioFaults: z.exactOptional(z.array(name)),
       isChecked: z.exactOptional(z.literal(true)),
       only: z.exactOptional(z.strictObject({ name, isRequired: z.boolean() })),
+      turns: z.exactOptional(z.array(z.strictObject({ name, place: z.exactOptional(z.string()) })).min(1)),
       overtimeMs: ms,
       added: z.array(name),
     }),

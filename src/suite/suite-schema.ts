@@ -220,6 +220,7 @@ const share = z.number().min(0).max(1);
 const core = z.strictObject({
   stops: z.array(z.strictObject({ node: name, how: name })),
   cuts: z.array(z.strictObject({ from: name, to: name })),
+  stopsLeader: z.exactOptional(z.literal(true)),
 });
 
 const fromTo = z.tuple([ms, ms], { error: 'expected [least, most]' });

@@ -18,6 +18,13 @@ export function classOfRun({ results }: Pick<RunVerdict, 'results'>): FailureCla
   return leading && classOf(leading.checker, leading.finding);
 }
 
+/** That class, and the class of the headline. A scenario that runs alone ends at the first mistake, perhaps before a client has seen it. */
+export function classesOfRun(verdict: Pick<RunVerdict, 'results'>): FailureClass[] {
+  const failure = classOfRun(verdict);
+  const leading = leadingFinding(verdict.results);
+  return failure === undefined || leading === undefined ? [] : [failure, classOf(leading.checker, leading.finding)];
+}
+
 /** The first finding of this class, if the run has one. */
 export function findingOf(failure: FailureClass, results: Readonly<Record<string, CheckerResult>>): Finding | undefined {
   return findingsOf(failure, results)[0];

@@ -3,6 +3,6 @@
  * `shrinkPlan` the search; each `reduce*` function removes one kind of thing from the plan.
  */
 
-export { describeSize } from './search.ts';
 export type { FailureRate, ShrinkProgress, ShrunkRun } from './shrink-result.ts';
 export { shrinkRun } from './shrink-run.ts';
+export { describeSize } from './story.ts';

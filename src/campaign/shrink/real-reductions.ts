@@ -15,17 +15,20 @@ const SUSPECTS_MAX = 4;
 const FAILOVERS_PER_FAULT = 1.5;
 
 /** Returns when nothing more can be removed, or the search has stopped. */
-export async function reduceRealPlan(search: Search, timing: Timing): Promise<void> {
-  await keepLastScenario(search);
-  await endAfterFinding(search);
+export async function reduceRealPlan(search: Search, timing: Timing, withRoles: (plan: Plan) => Plan): Promise<void> {
+  await keepLastFaults(search);
+  const shorter = endingAfterFinding(search);
+  await search.attemptAny([withRoles(shorter), shorter]);
   if (search.best.faults.length > 0)
     await search.attempt(withoutIdleTime(withCore(withFaults(search.best, []), undefined), timelineOf(search.trial.history)));
   for (let before: Plan | undefined; before !== search.best && !search.stopped; ) {
     before = search.best;
     await search.attempt(withCore(search.best, undefined));
     await keepOneFault(search, timing);
-    await endAfterFinding(search);
+    await search.attempt(endingAfterFinding(search));
     await removeFaults(search);
+    // A reference to a removed fault has become a name.
+    await search.attempt(withRoles(search.best));
     await search.attempt(withoutIdleTime(search.best, timelineOf(search.trial.history)));
     await reduceLoad(search);
     await shortenFaults(search);
@@ -69,22 +72,22 @@ async function keepOneFault(search: Search, { failoverMs }: Timing): Promise<voi
   await search.attemptAny(alone);
 }
 
-/** The faults of an application end when it has failed, so the last ones are often enough. Overlapping ones form one scenario. */
-export async function keepLastScenario(search: Search): Promise<void> {
+/** The faults of an application end when it has failed, so the last ones are often enough. Overlapping ones stay together. */
+async function keepLastFaults(search: Search): Promise<void> {
   const { best } = search;
   if (best.system.services === undefined || best.load.script !== undefined) return;
   const timeline = timelineOf(search.trial.history);
-  const scenarios: Set<string>[] = [];
+  const groups: Set<string>[] = [];
   let endMs = Number.NEGATIVE_INFINITY;
   for (const { id, when, forMs } of best.faults) {
     if (forMs === undefined || !('atMs' in when)) continue;
-    if (when.atMs > endMs) scenarios.unshift(new Set());
-    scenarios[0]?.add(id);
+    if (when.atMs > endMs) groups.unshift(new Set());
+    groups[0]?.add(id);
     endMs = Math.max(endMs, when.atMs + forMs);
   }
-  if (scenarios.length <= SUSPECTS_MAX) return;
+  if (groups.length <= SUSPECTS_MAX) return;
   // A stall is followed by a pause before the recovery is checked.
-  await search.attemptAny(scenarios.slice(0, 2).map((ids) => withoutIdleTime(keepSteps(best, ids, timeline), timeline)));
+  await search.attemptAny(groups.slice(0, 2).map((ids) => withoutIdleTime(keepSteps(best, ids, timeline), timeline)));
 }
 
 /** Without steps that differ from an earlier one only in their times. */
@@ -99,14 +102,14 @@ function lengthOf({ id, forMs }: FaultStep, { phases }: Plan, timeline: Timeline
 }
 
 /** Removes the faults and the load that came after the finding. */
-async function endAfterFinding(search: Search): Promise<void> {
+function endingAfterFinding(search: Search): Plan {
   const { best } = search;
   const atMs = findingAtMs(search);
   const safetyMs = Math.ceil(atMs + CALM_MS);
-  if (safetyMs + CALM_MS > best.phases.safetyMs) return;
+  if (safetyMs + CALM_MS > best.phases.safetyMs) return best;
   const timeline = timelineOf(search.trial.history);
   const earlier = [...timeline.steps].filter(([, { beganMs }]) => beganMs <= atMs).map(([id]) => id);
-  await search.attempt(withPhases(keepSteps(best, new Set(earlier), timeline), { safetyMs }));
+  return withPhases(keepSteps(best, new Set(earlier), timeline), { safetyMs });
 }
 
 /** Removes faults together with their time, so that trials get shorter. */

@@ -51,6 +51,7 @@ async function shrink(
       },
       discard: (run) => expect(kept.delete(run)).toBe(true),
       timing: { roundMs: 100, failoverMs: [1000, 2000] },
+      withRoles: (plan) => plan,
       budgetMs,
       now: () => now,
       interrupted: () => runs >= interruptAfter,

@@ -9,10 +9,10 @@ export interface FailedRun {
   readonly history: readonly HistoryEvent[];
 }
 
-/** A plan that has failed, with its first failed run and the count of all its runs. */
+/** A plan that has failed, with one of its failed runs and the count of all its runs. */
 export interface Candidate<Run extends FailedRun> {
   readonly plan: Plan;
-  readonly run: Run;
+  run: Run;
   fails: FailureRate;
 }
 
@@ -25,6 +25,8 @@ export interface RepeatedSearchOptions<Run extends FailedRun> {
   /** Called for each failed run that the search no longer needs. */
   readonly discard: (run: Run) => void;
   readonly timing: Timing;
+  /** Names the targets of a plan by role, as far as that is possible. */
+  readonly withRoles: (plan: Plan) => Plan;
   readonly budgetMs: Ms;
   readonly now: () => Ms;
   readonly interrupted: () => boolean;
@@ -46,7 +48,7 @@ const strict: Policy = (removesFault) => ({ needed: removesFault ? 3 : 5, misses
 const lenient: Policy = () => ({ needed: 1, missesMax: 3 });
 
 /** The result is run this many times. */
-const CONFIRMING_RUNS = 10;
+export const CONFIRMING_RUNS = 10;
 /** With more misses among them, the last reduction is undone. */
 const RELIABLE_MISSES_MAX = 1;
 /** With more misses, the failure is rare. */
@@ -60,6 +62,8 @@ export class RepeatedSearch<Run extends FailedRun> {
   #best: Candidate<Run>;
   /** The plans that were the best before, oldest first. */
   readonly #earlier: Candidate<Run>[] = [];
+  /** Smaller plans whose reduction was undone. One of them is still the result if the larger plan fails no more often. */
+  readonly #undone: Candidate<Run>[] = [];
 
   constructor(original: Candidate<Run>, options: RepeatedSearchOptions<Run>) {
     this.#options = options;
@@ -74,23 +78,24 @@ export class RepeatedSearch<Run extends FailedRun> {
       do await this.#countFailures(RELIABLE_MISSES_MAX);
       while (missesOf(this.#best) > RELIABLE_MISSES_MAX && this.#stepBack());
       await this.#countFailures(COMMON_MISSES_MAX);
+      await this.#reconsiderUndone();
       if (missesOf(this.#best) > COMMON_MISSES_MAX) end = await this.#reduce(lenient);
       await this.#countFailures(CONFIRMING_RUNS);
       return { best: this.#best, end: this.#options.interrupted() ? 'interrupted' : end };
     } finally {
-      for (const { run } of this.#earlier) this.#options.discard(run);
+      for (const { run } of [...this.#earlier, ...this.#undone]) this.#options.discard(run);
     }
   }
 
   async #reduce(policy: Policy): Promise<SearchEnd> {
-    const { budgetMs, now, interrupted, timing } = this.#options;
+    const { budgetMs, now, interrupted, timing, withRoles } = this.#options;
     const search = new Search(this.#best.plan, this.#best.run, {
       oracle: async (plan) => ((await this.#accept(plan, policy)) ? this.#best.run : { finding: undefined, history: [] }),
       budgetMs: budgetMs * SEARCH_SHARE - (now() - this.#beganAtMs),
       now,
       interrupted,
     });
-    await reduceRealPlan(search, timing);
+    await reduceRealPlan(search, timing, withRoles);
     return search.end;
   }
 
@@ -122,30 +127,59 @@ export class RepeatedSearch<Run extends FailedRun> {
     return true;
   }
 
-  /** Runs the best plan until it has `CONFIRMING_RUNS` runs, or more than `missesMax` of them have missed the failure. */
-  async #countFailures(missesMax: number): Promise<void> {
-    const { runPlan, discard, progress } = this.#options;
-    const best = this.#best;
-    while (best.fails.of < CONFIRMING_RUNS && missesOf(best) <= missesMax) {
-      const run = await runPlan(best.plan, CONFIRMING_RUNS - best.fails.of);
-      if (run === 'not-run') return;
-      if (run !== 'missed') discard(run);
-      best.fails = { count: best.fails.count + (run === 'missed' ? 0 : 1), of: best.fails.of + 1 };
-      progress(best);
+  /** Runs a plan until it has `CONFIRMING_RUNS` runs, or more than `missesMax` of them have missed the failure. */
+  async #countFailures(missesMax: number, candidate: Candidate<Run> = this.#best): Promise<void> {
+    while (candidate.fails.of < CONFIRMING_RUNS && missesOf(candidate) <= missesMax) {
+      if (!(await runOnceMore(candidate, this.#options))) return;
     }
+  }
+
+  async #reconsiderUndone(): Promise<void> {
+    if (this.#undone.length === 0) return;
+    const rival = this.#undone.reduce(moreDependable);
+    const isConfirmed = this.#best.fails.of === CONFIRMING_RUNS && missesOf(this.#best) < missesOf(rival);
+    if (isConfirmed) return;
+    await this.#countFailures(missesOf(this.#best), rival);
+    if (moreDependable(rival, this.#best) !== rival) return;
+    this.#undone.splice(this.#undone.indexOf(rival), 1);
+    this.#earlier.push(this.#best);
+    this.#best = rival;
   }
 
   /** Undoes the last reduction, which was accepted by luck, unless it was the first one or removed a fault. Returns whether it did. */
   #stepBack(): boolean {
     const before = this.#earlier.at(-1);
     if (before === undefined || this.#earlier.length === 1 || before.plan.faults.length > this.#best.plan.faults.length) return false;
-    this.#options.discard(this.#best.run);
+    this.#undone.push(this.#best);
     this.#earlier.pop();
     this.#best = before;
     return true;
   }
 }
 
-function missesOf({ fails: { count, of } }: Candidate<FailedRun>): number {
+/** Returns false if the run was not finished. The latest failed run is kept, because the first may be that of the plan before shrinking. */
+export async function runOnceMore<Run extends FailedRun>(
+  candidate: Candidate<Run>,
+  { runPlan, discard, progress }: Pick<RepeatedSearchOptions<Run>, 'runPlan' | 'discard' | 'progress'>,
+): Promise<boolean> {
+  const { count, of } = candidate.fails;
+  const run = await runPlan(candidate.plan, CONFIRMING_RUNS - of);
+  if (run === 'not-run') return false;
+  if (run !== 'missed') {
+    discard(candidate.run);
+    candidate.run = run;
+  }
+  candidate.fails = { count: run === 'missed' ? count : count + 1, of: of + 1 };
+  progress(candidate);
+  return true;
+}
+
+/** By Laplace's rule of succession, so that 8 of 10 beats 1 of 1. The first wins a tie. */
+export function moreDependable<Run extends FailedRun>(first: Candidate<Run>, second: Candidate<Run>): Candidate<Run> {
+  const chanceOf = ({ fails: { count, of } }: Candidate<Run>): number => (count + 1) / (of + 2);
+  return chanceOf(second) > chanceOf(first) ? second : first;
+}
+
+export function missesOf({ fails: { count, of } }: Candidate<FailedRun>): number {
   return of - count;
 }

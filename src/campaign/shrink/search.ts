@@ -1,27 +1,15 @@
 import { createHash } from 'node:crypto';
 import {
-  brief,
-  type ClientEvent,
   type Finding,
-  faultKindOf,
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
   type Json,
-  type JsonObject,
-  linksCutBy,
   type Ms,
-  type NemesisEvent,
-  type OperationRecord,
   type PhaseName,
   type Plan,
-  pairOperations,
   roundMs,
-  type TakenNode,
-  takenForGood,
 } from '../../core/index.ts';
-import { describeFinding } from '../../findings/index.ts';
-import { describeStruck, readable } from '../../report/index.ts';
 
 /** The result of running one plan. */
 export interface Trial {
@@ -49,8 +37,11 @@ export interface SearchState {
   readonly trial: Trial & { readonly finding: Finding };
 }
 
-/** Why a search ended: nothing more could be removed, the time was over, or the user interrupted it. */
-export type SearchEnd = 'minimal' | 'budget' | 'interrupted';
+/**
+ * Why a search ended: nothing more could be removed, the time was over, or the user interrupted it. `scenarios`: the result has
+ * scenarios, whose single faults and operations were not tried.
+ */
+export type SearchEnd = 'minimal' | 'budget' | 'interrupted' | 'scenarios';
 
 /** Keeps the smallest failing plan found so far, and runs trials of smaller ones. */
 export class Search {
@@ -186,7 +177,7 @@ export function sizeOf(plan: Plan, history: readonly HistoryEvent[], finding: Fi
   const needed = phasesNamed(history, finding);
   let operations = 0;
   for (const [phase, count] of byPhase) if (phase === 'safety' || needed.has(phase)) operations += count;
-  return { operations, faults: faultCount(plan), nodes: plan.system.nodes.length };
+  return { operations, faults: faultCount(plan, history), nodes: plan.system.nodes.length };
 }
 
 /** The size of a plan that is being shrunk. A trial ends at its violation, but the rest of its script counts too. */
@@ -219,163 +210,10 @@ function phasesNamed(history: readonly HistoryEvent[], { events = [] }: Finding)
   return phases;
 }
 
-function faultCount({ faults, core }: Plan): number {
+function faultCount({ faults, core, aims }: Plan, history: readonly HistoryEvent[]): number {
+  // A scenario that runs alone chooses its faults anew.
+  if (aims?.only !== undefined) return history.filter(({ process, f }) => process === 'nemesis' && f === 'fault-begin').length;
   return faults.length + (core === undefined ? 0 : core.stops.length + core.cuts.length);
-}
-
-/** Limits the description of a run that could not be shrunk much. */
-const LINES_MAX = 40;
-const VALUE_CHARS_MAX = 60;
-
-/** A failing run in a few lines: its size, its steps, and the finding. */
-export function describeShrink(size: PlanSize, steps: readonly string[], finding: Finding): string {
-  return [`${describeSize(size)}: ${readable(describeFinding(finding))}.`, ...steps, `  Found: ${readable(finding.message)}`].join('\n');
-}
-
-/** The operations and faults of a run in order, a line each. */
-export function describeSteps(plan: Plan, history: readonly HistoryEvent[]): string[] {
-  const lines = linesOf(plan, history);
-  const left = lines.length - LINES_MAX;
-  return left > 0 ? [...lines.slice(0, LINES_MAX), `  and ${left} more`] : lines;
-}
-
-export function describeSize({ nodes, operations, faults }: PlanSize): string {
-  return `${count(nodes, 'node')}, ${count(operations, 'operation')}, ${count(faults, 'fault')}`;
-}
-
-function count(number: number, what: string): string {
-  return `${number} ${what}${number === 1 ? '' : 's'}`;
-}
-
-/** Times count from the start of the run, as in the history, the findings and the report. */
-function linesOf(plan: Plan, history: readonly HistoryEvent[]): string[] {
-  const operations = new Map(pairOperations(history).map((each) => [each.invocation.index, each]));
-  const effects = effectsOf(history);
-  const open = new Set<string>();
-  const taken = new Map<string, string>();
-  let phase: PhaseName = 'set-up';
-  return history.flatMap((event) => {
-    phase = phaseOf(event) ?? phase;
-    const description =
-      event.process === 'nemesis'
-        ? describeNemesis(event, plan, { effects, open, taken, healed: phase === 'heal' && phaseOf(event) === undefined })
-        : describeOperation(operations.get(event.index), plan, phase === 'core');
-    return description === undefined ? [] : [`  ${(event.time / 1e9).toFixed(3).padStart(7)} s  ${description}`];
-  });
-}
-
-/** What is known about the faults when an event is described. */
-interface Known {
-  /** The effect of each fault by id, from the event of its end. */
-  readonly effects: ReadonlyMap<string, Json>;
-  /** Faults that are in force, except those whose nodes never restart: their end changes nothing. */
-  readonly open: Set<string>;
-  /** Nodes that stay down for good so far, and the reason. */
-  readonly taken: Map<string, string>;
-  /** Whether faults end now because of the heal. */
-  readonly healed: boolean;
-}
-
-function effectsOf(history: readonly HistoryEvent[]): ReadonlyMap<string, Json> {
-  const effects = new Map<string, Json>();
-  for (const { process, f, value } of history)
-    if (process === 'nemesis' && f === 'fault-end' && isJsonObject(value)) effects.set(String(value['id']), value['effect'] ?? null);
-  return effects;
-}
-
-function describeNemesis(event: NemesisEvent, plan: Plan, known: Known): string | undefined {
-  const { value, f } = event;
-  if (!isJsonObject(value)) return undefined;
-  switch (f) {
-    case 'phase':
-      return describePhase(phaseOf(event), plan, known);
-    case 'fault-begin':
-      return describeBegin(value, plan, known);
-    case 'fault-end':
-      return describeEnd(value, plan, known);
-    case 'node-died':
-      known.open.add(`death of ${String(value['node'])}`);
-      return `${String(value['node'])} ends by itself: ${readable(String(value['how']))}`;
-    case 'lag':
-      return undefined;
-    default:
-      return f satisfies never;
-  }
-}
-
-function describePhase(phase: PhaseName | undefined, { core }: Plan, { open, taken }: Known): string | undefined {
-  const stops = (core?.stops ?? []).map(({ node, how }) => `${node} is ${how === 'dead' ? 'dead' : 'cut off'}`);
-  const cuts = (core?.cuts ?? []).map(({ from, to }) => `${from} -> ${to} is cut`);
-  const away = [...stops, ...cuts];
-  if (phase === 'core')
-    return away.length > 0 ? `the core must serve without the others: ${away.join(', ')}` : 'the majority phase: all nodes must serve';
-  if (phase !== 'heal' || (open.size === 0 && away.length === 0)) return undefined;
-  const stay = [...taken].map(([node, why]) => `${node} stays down: ${why}`);
-  return `every fault ends, stopped nodes start again${stay.length === 0 ? '' : `, but ${stay.join(', and ')}`}`;
-}
-
-function describeBegin(value: JsonObject, plan: Plan, { effects, open, taken }: Known): string | undefined {
-  const id = String(value['id']);
-  const step = plan.faults.find((each) => each.id === id);
-  if (step === undefined) return undefined;
-  const target = Array.isArray(value['target']) ? value['target'].map(String) : [];
-  const what = `${id}: ${step.kind} of ${describeStruck({ target, cut: linksCutBy(plan, { id, target }) })}`;
-  const gone = faultKindOf(step.kind)?.isForGood ? takenForGood(effects.get(id)) : [];
-  if (gone.length === 0) {
-    open.add(id);
-    return `${what} begins`;
-  }
-  for (const { node, why } of gone) taken.set(node, why);
-  return `${what}; ${describeTaken(gone)}`;
-}
-
-function describeEnd(value: JsonObject, plan: Plan, { effects, open, taken, healed }: Known): string | undefined {
-  const id = String(value['id']);
-  const step = plan.faults.find((each) => each.id === id);
-  open.delete(id);
-  const gone = takenForGood(effects.get(id)).filter(({ node }) => !taken.has(node));
-  for (const { node, why } of gone) taken.set(node, why);
-  // Not described: a fault that never began, and the end of a fault whose nodes never restart.
-  if (step === undefined || value['state'] === 'missing') return undefined;
-  if (faultKindOf(step.kind)?.isForGood && takenForGood(effects.get(id)).length > 0) return undefined;
-  if (gone.length > 0) return `${id}: ${step.kind} ends; ${describeTaken(gone)}`;
-  return healed ? undefined : `${id}: ${step.kind} ends`;
-}
-
-function describeTaken(gone: readonly TakenNode[]): string {
-  return gone.map(({ node, why }) => `${node} stays down: ${why}`).join(', ');
-}
-
-function describeOperation(operation: OperationRecord | undefined, { load }: Plan, probes: boolean): string | undefined {
-  if (operation === undefined) return undefined;
-  const { invocation, completion } = operation;
-  const { process, node, f, key, value } = invocation;
-  const moved = completion?.node === undefined || completion.node === node ? '' : `, then ${completion.node}`;
-  const who = `${probes ? 'probe of ' : ''}client ${process % load.concurrency}${node === undefined ? '' : ` at ${node}${moved}`}`;
-  const what = [f, ...(key === undefined ? [] : [readable(key)]), ...(value === null ? [] : [shown(value)])].join(' ');
-  const reads = load.script?.find((each) => each.f === f)?.readOnly ?? value === null;
-  return `${who}: ${what}: ${describeAnswer(operation, reads)}`;
-}
-
-function describeAnswer({ invocation, completion }: OperationRecord, reads: boolean): string {
-  if (completion === undefined) return 'never answered';
-  const afterMs: Ms = Math.round((completion.time - invocation.time) / 1e5) / 10;
-  const why = completion.error === undefined ? '' : ` (${completion.error})`;
-  switch (completion.type) {
-    case 'ok':
-      return `ok after ${afterMs} ms${reads ? `, saw ${shown(completion.value)}` : ''}`;
-    case 'fail':
-      return `failed after ${afterMs} ms${why}`;
-    case 'info':
-    case 'invoke':
-      return `outcome unknown after ${afterMs} ms${why}`;
-    default:
-      return completion.type satisfies never;
-  }
-}
-
-function shown(value: ClientEvent['value']): string {
-  return brief(readable(JSON.stringify(value)), VALUE_CHARS_MAX);
 }
 
 /** When one step of the schedule began and ended, since the start of the safety phase. */

@@ -2,31 +2,36 @@
 import { relative, resolve } from 'node:path';
 import {
   defined,
+  epochNameOf,
   FaultlineError,
   type Finding,
-  type HistoryEvent,
-  isClientEvent,
   type Plan,
-  pairOperations,
+  type ResolvedSystem,
   type RunVerdict,
   timingOf,
   withoutAims,
 } from '../../core/index.ts';
+import { leadingFinding } from '../../findings/index.ts';
 import { quote } from '../../report/index.ts';
-import { builtInSystems, type Expansion, requireEnvironment, resolvePlan } from '../../run/index.ts';
+import { builtInSystems, type Expansion, requireEnvironment, resolvePlan, withOnlyTurns } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { runCampaign } from '../run-campaign.ts';
-import { classOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
-import { withoutMinOk, withoutSkippedCore, withReadBacks } from './plan-edits.ts';
+import { classesOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
+import { withoutMinOk, withoutSkippedCore, withPhases, withReadBacks } from './plan-edits.ts';
 import { asShrunk, makePortable } from './regression-plan.ts';
-import { type Candidate, type FailedRun, RepeatedSearch } from './repeated-search.ts';
-import { describeShrink, describeSteps, type PlanSize, sizeOf } from './search.ts';
+import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
+import { withRoleInCore, withRoles } from './roles.ts';
+import { longer, searchScenarios } from './scenario-search.ts';
+import { type PlanSize, type SearchEnd, sizeOf } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
+import { describeRun, describeShrink, type Election, electionsIn } from './story.ts';
+import { scenariosBehind, suspectsOf, turnsUntil } from './suspects.ts';
 
 interface StoredFailure extends FailedRun {
   readonly dir: string;
+  readonly verdict: RunVerdict;
 }
 
 /** A plan without a recorded run is run at most this often to find its failure. */
@@ -35,6 +40,11 @@ const FIRST_RUNS_MAX = 3;
 const BROKEN_RUNS_MAX = 3;
 /** How often a trial looks whether it must end. */
 const WATCH_MS = 100;
+/** So many scenarios are tried alone, and at most so many together. */
+const SUSPECTS_MAX = 3;
+const TOGETHER_MAX = 3;
+/** A scenario that always fails is counted until shrinking has taken this many times as long as the run. */
+const COUNTING_FACTOR = 3;
 
 export async function shrinkRealRun(options: ShrinkRunOptions): Promise<ShrinkResult> {
   const trials = new RealTrials(options);
@@ -43,48 +53,92 @@ export async function shrinkRealRun(options: ShrinkRunOptions): Promise<ShrinkRe
 
 async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promise<ShrinkResult> {
   const { recorded, root, now, interrupted, progress, systems = builtInSystems, environment = {} } = options;
+  const beganAtMs = now();
   requireEnvironment(options.plan, environment);
   const original = resolvePlan(options.plan, systems);
+  const { system } = original;
   const first = recorded === undefined ? await trials.untilViolation(original) : { verdict: recorded, runs: 1 };
   if (first === undefined) return { notReproduced: `the search ended before ${options.plan.name} had failed once` };
-  // A run would put back each fault that the search removes. Its stored plan has those that it has added.
+  // The stored plan of a run has the faults that it has added.
   const { dir: firstDir } = first.verdict;
-  const stored = withoutAims(recorded !== undefined || firstDir === undefined ? options.plan : openRun(firstDir, parsePlan).plan);
-  const failure = classOfRun(first.verdict);
-  const run = failure === undefined ? undefined : storedFailure(failure, first.verdict, stored);
+  const stored = recorded !== undefined || firstDir === undefined ? options.plan : openRun(firstDir, parsePlan).plan;
+  const classes = classesOfRun(first.verdict);
+  const [failure] = classes;
+  const run = storedFailure(classes, first.verdict, stored);
   if (failure === undefined || run === undefined) throw noViolation(stored, first.verdict);
-  const plan = withoutMinOk(withReadBacks(withoutSkippedCore(stored, run.history), run.history), run.history);
+  const led = { plan: stored, history: run.history, elections: electionsOf(run, stored, system) };
+  // A run with its scenarios would put back each fault that the search removes.
+  const fixed = withoutMinOk(withReadBacks(withoutSkippedCore(withoutAims(stored), run.history), run.history), run.history);
 
   let failures = recorded === undefined ? 1 : 0;
   const runPlan = async (candidate: Plan, wantedMax: number): Promise<StoredFailure | 'missed' | 'not-run'> => {
-    const expansion = isSound(candidate, plan, failure, original.system) ? resolvable(candidate, systems) : undefined;
+    const expansion = isSound(candidate, fixed, failure, system) ? resolvable(candidate, systems) : undefined;
     const verdict = expansion === undefined ? undefined : await trials.run(expansion, wantedMax);
     if (verdict === undefined) return 'not-run';
-    const failed = storedFailure(failure, verdict, candidate);
+    const failed = storedFailure(classes, verdict, candidate);
     if (failed === undefined) trials.remove(verdict);
     else failures += 1;
     return failed ?? 'missed';
   };
   const report = (best: Candidate<StoredFailure>): void =>
     progress?.({ trials: trials.count, elapsedMs: trials.elapsedMs, size: sizeOfCandidate(best), fails: best.fails });
-  const start = { plan, run, fails: { count: 1, of: first.runs } };
+  const common = { runPlan, now, interrupted, progress: report, discard: (each: StoredFailure) => trials.remove(each) };
+  const start = { plan: fixed, run, fails: { count: 1, of: first.runs } };
+  const before = sizeOfCandidate(start);
   report(start);
-  const { best, end } = await new RepeatedSearch(start, {
-    ...{ runPlan, now, interrupted, progress: report },
-    discard: (each) => trials.remove(each),
-    timing: timingOf(original.system, plan.system.config),
-    budgetMs: options.budgetMs - trials.elapsedMs,
-  }).shrink();
+
+  const plans = scenarioPlans(withRoleInCore(led), run, failure, system);
+  const countUntilMs = beganAtMs + COUNTING_FACTOR * first.verdict.durationMs;
+  const alone = await searchScenarios({ ...common, plans, countUntilMs });
+  let best = alone ?? start;
+  let end: SearchEnd = interrupted() ? 'interrupted' : 'scenarios';
+  if (alone === undefined || alone.fails.count <= missesOf(alone)) {
+    const ofSteps = await new RepeatedSearch(start, {
+      ...common,
+      timing: timingOf(system, fixed.system.config),
+      withRoles: (plan) => withRoles(plan, led),
+      budgetMs: options.budgetMs - trials.elapsedMs,
+    }).shrink();
+    // The run from before shrinking shows nothing about its plan with fixed steps.
+    best = alone !== undefined && ofSteps.best.run === run ? alone : moreDependable(alone ?? ofSteps.best, ofSteps.best);
+    if (best === ofSteps.best) end = ofSteps.end;
+  }
+  trials.keepOnly(best.run.dir);
   if (failures === 0) return { notReproduced: describeMiss(failure, trials.count, interrupted()) };
 
-  const { dir, finding, history } = best.run;
+  const { dir, finding, history, verdict } = best.run;
+  const { plan } = openRun(dir, parsePlan);
   makePortable(dir);
   const problem = pointLatest(resolve(root), dir);
   if (problem !== undefined) process.stderr.write(`faultline: ${problem}\n`);
   const after = sizeOfCandidate(best);
-  const story = describeShrink(after, describeSteps(best.plan, withCitedOperations(history, finding)), finding);
-  const reproduce = reproduceCommand(dir, plan);
-  return { shrunk: { before: sizeOfCandidate(start), after, dir, fails: best.fails, end, trials: trials.count, story, reproduce } };
+  const scenarios = scenariosBehind(plan, plan.aims === undefined ? first.verdict : verdict);
+  const steps = describeRun({ plan, history, finding, scenarios, elections: electionsOf(best.run, plan, system) });
+  const story = describeShrink(after, steps, finding);
+  return { shrunk: { before, after, dir, fails: best.fails, end, trials: trials.count, story, reproduce: reproduceCommand(dir, plan) } };
+}
+
+/** The suspects alone, then the last scenarios of a cluster together, and the first suspect again for longer. */
+function scenarioPlans(plan: Plan, run: StoredFailure, failure: FailureClass, system: ResolvedSystem): Plan[] {
+  const { results, scenarios } = run.verdict;
+  // The first mistake is dated more exactly than the harm that it did.
+  const finding = leadingFinding(results)?.finding ?? run.finding;
+  const earlier = plan.aims?.hasFailovers === true ? turnsUntil(finding, scenarios) : [];
+  const alone = suspectsOf(finding, scenarios).slice(0, SUSPECTS_MAX);
+  const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
+  const plans = [...alone.map((turn) => [turn]), ...together].flatMap((turns) => {
+    const usual = withOnlyTurns(plan, turns, system);
+    if (usual === undefined) return [];
+    // The repeats end at a violation, so more of them cost a failing run nothing. But invariants are judged only after the load.
+    const fitted = failure.checker === 'invariants' || turns.length > 1 ? usual : longer(usual);
+    const ownMs = plan.aims?.only === undefined ? 0 : plan.phases.safetyMs;
+    return withPhases(fitted, { safetyMs: Math.max(fitted.phases.safetyMs, ownMs) });
+  });
+  return [...plans, ...plans.slice(0, 1).map(longer)];
+}
+
+function electionsOf({ dir }: StoredFailure, plan: Plan, system: ResolvedSystem): Election[] {
+  return electionsIn(openRun(dir, () => plan).observations() ?? [], epochNameOf(system));
 }
 
 /** Runs plans until the budget is spent or the user interrupts, which also ends the current run. */
@@ -174,28 +228,26 @@ class RealTrials {
     }
   }
 
+  keepOnly(kept: string): void {
+    for (const dir of [...this.#dirs]) if (dir !== kept) this.remove({ dir });
+  }
+
   remove({ dir }: { readonly dir?: string }): void {
     if (dir !== undefined && this.#dirs.delete(dir)) removeRuns(this.#options.root, [dir]);
   }
 }
 
-/** Takes the finding that is complete first: the faults after it can be removed. */
-function storedFailure(failure: FailureClass, { outcome, results, dir }: RunVerdict, plan: Plan): StoredFailure | undefined {
+/** Takes the finding that is complete first, of the first class that has one: the faults after it can be removed. */
+function storedFailure(classes: readonly FailureClass[], verdict: RunVerdict, plan: Plan): StoredFailure | undefined {
+  const { outcome, results, dir } = verdict;
   const lastEvent = ({ events = [] }: Finding): number => (events.length === 0 ? Number.MAX_SAFE_INTEGER : Math.max(...events));
-  const [finding] = findingsOf(failure, results).sort((a, b) => lastEvent(a) - lastEvent(b));
+  const [finding] = classes.flatMap((failure) => findingsOf(failure, results).sort((a, b) => lastEvent(a) - lastEvent(b)));
   if (outcome !== 'violation' || finding === undefined || dir === undefined) return undefined;
-  return { finding, dir, history: [...openRun(dir, () => plan).history()] };
+  return { finding, dir, verdict, history: [...openRun(dir, () => plan).history()] };
 }
 
 function sizeOfCandidate({ plan, run }: Candidate<FailedRun>): PlanSize {
   return sizeOf(plan, run.history, run.finding);
-}
-
-/** The history without the operations that the finding does not name. */
-function withCitedOperations(history: readonly HistoryEvent[], { events = [] }: Finding): HistoryEvent[] {
-  const operations = pairOperations(history).map(({ invocation, completion }) => [invocation.index, completion?.index ?? invocation.index]);
-  const cited = new Set(operations.filter((indexes) => indexes.some((index) => events.includes(index))).flat());
-  return history.filter((event) => !isClientEvent(event) || cited.has(event.index));
 }
 
 function reproduceCommand(dir: string, { system: { env = [] } }: Plan): string {

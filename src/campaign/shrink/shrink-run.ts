@@ -1,9 +1,11 @@
 import { relative } from 'node:path';
 import {
+  epochNameOf,
   FaultlineError,
   type Finding,
   findSystem,
   type JsonObject,
+  type NodeObservation,
   type Plan,
   type RunVerdict,
   type Systems,
@@ -20,12 +22,12 @@ import {
   inNewTask,
   resolvePlan,
   type SimulatedRun,
+  type SimulatedRunOptions,
   scriptOf,
   simulateRun,
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
 import { reduceRoles, withExactTimes, withoutMinOk, withoutScriptOvertime, withoutSkippedCore, withReadBacks } from './plan-edits.ts';
-import { keepLastScenario } from './real-reductions.ts';
 import {
   cutOperations,
   drawnSettings,
@@ -43,34 +45,18 @@ import {
   scriptOperations,
 } from './reductions.ts';
 import { asShrunk, makePortable, withNeededFinalReads, withoutMissingFaults, withoutUnsent } from './regression-plan.ts';
-import {
-  describeShrink,
-  describeSize,
-  describeSteps,
-  type PlanSize,
-  Search,
-  type SearchEnd,
-  type SearchOptions,
-  type SearchState,
-  sizeOf,
-  sizeOfTrial,
-  type Trial,
-  timelineOf,
-} from './search.ts';
+import { reduceScenarios } from './scenario-reductions.ts';
+import { type PlanSize, Search, type SearchEnd, type SearchOptions, sizeOf, sizeOfTrial, type Trial, timelineOf } from './search.ts';
 import { shrinkRealRun } from './shrink-real-run.ts';
-import {
-  noViolation,
-  resolvable,
-  type ShrinkProgress,
-  type ShrinkResult,
-  type ShrinkRunOptions,
-  type ShrunkRun,
-  shrunkName,
-} from './shrink-result.ts';
+import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions, type ShrunkRun, shrunkName } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
+import { describeRun, describeShrink, describeSize, electionsIn } from './story.ts';
+import { scenariosBehind } from './suspects.ts';
 
 /** If a checker needs longer than this for a trial's history, the plan is no simplification. */
 const TRIAL_CHECKER_BUDGET_MS = 5000;
+/** The rest of the budget is for single faults and operations. */
+const SCENARIOS_SHARE = 0.5;
 
 /**
  * Shrinks a failing run and writes the result as a run of its own, with plan, history and report. A simulated result is run a second time
@@ -81,45 +67,96 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   const { recorded, budgetMs, now, interrupted, progress, systems = builtInSystems } = options;
   if (recorded !== undefined && recorded.outcome !== 'violation') throw noViolation(options.plan, recorded);
   if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
-  const aimed = await simulate(resolvePlan(options.plan, systems));
-  const failure = classOfRun(recorded ?? aimed.verdict);
-  if (failure === undefined) throw noViolation(aimed.plan, aimed.verdict);
-  const first = await runWithFixedSteps(aimed, failure, systems);
-  const { plan } = first;
-  const found = findingOf(failure, first.verdict.results);
-  if (found === undefined) return { notReproduced: describeMiss(plan, failure, first.verdict) };
-  const oracle = oracleFor(plan, failure, systems);
-  const trial = { finding: found, history: first.history };
-  const before = sizeOf(plan, first.history, found);
-  const system = findSystem(systems, plan.system);
-  const shrunk = await shrinkPlan({
-    plan,
-    trial,
-    oracle,
-    scriptOf: (history, of) => scriptOf(history, of, system),
-    settings: system === undefined ? [] : drawnSettings(system),
-    budgetMs,
+  const expansion = resolvePlan(options.plan, systems);
+  const { system } = expansion;
+  const original = await simulate(expansion);
+  const failure = classOfRun(recorded ?? original.verdict);
+  if (failure === undefined) throw noViolation(original.plan, original.verdict);
+
+  const beganAtMs = now();
+  let earlierTrials = 0;
+  const searchOptions = (share: number): SearchOptions => ({
+    oracle: oracleFor(original.plan, failure, systems),
+    budgetMs: share * budgetMs - (now() - beganAtMs),
     now,
     interrupted,
-    progress: (state) => progress?.(progressOf(state)),
+    progress: ({ trials, plan, trial }) =>
+      progress?.({ trials: earlierTrials + trials, elapsedMs: now() - beganAtMs, size: sizeOfTrial(plan, trial) }),
   });
-  const regression = await regressionPlanOf(shrunk.plan, resolvePlan(plan, systems), failure, systems);
-  const kept = await keep(regression, failure, before, options.root, systems);
-  return { shrunk: { before, end: shrunk.end, trials: shrunk.trials, ...kept } };
+  const { runs, trials } = await withFewerScenarios(original, failure, systems, searchOptions(SCENARIOS_SHARE));
+  earlierTrials = trials;
+  const start = await chooseStart(runs, failure, systems);
+  if (start === undefined) return { notReproduced: describeMiss(original.plan, failure, original.verdict) };
+
+  const first = asFailed(original, failure) ?? start.run;
+  const before = sizeOf(first.plan, first.history, first.finding);
+  const kept = { failure, before, source: start.source.verdict, root: options.root, systems };
+  if (start.run.plan.aims !== undefined) {
+    const plan = await firstThatFails([asShrunk(start.run.plan)], failure, systems);
+    return { shrunk: { before, end: 'scenarios', trials, ...(await keep(plan ?? start.run.plan, kept)) } };
+  }
+  const shrunk = await shrinkPlan({
+    ...searchOptions(1),
+    plan: start.run.plan,
+    trial: start.run,
+    scriptOf: (history, of) => scriptOf(history, of, system),
+    settings: drawnSettings(system),
+  });
+  const regression = await regressionPlanOf(shrunk.plan, expansion, failure, systems);
+  return { shrunk: { before, end: shrunk.end, trials: trials + shrunk.trials, ...(await keep(regression, kept)) } };
 }
 
-/** Repeats the run without its scenarios, which would put back each fault that the search removes. */
-async function runWithFixedSteps(aimed: SimulatedRun, failure: FailureClass, systems: Systems): Promise<SimulatedRun> {
+type FailedSimulation = SimulatedRun & { readonly finding: Finding };
+
+function asFailed(run: SimulatedRun, failure: FailureClass): FailedSimulation | undefined {
+  const finding = findingOf(failure, run.verdict.results);
+  return finding === undefined ? undefined : { ...run, finding };
+}
+
+/** Returns the run with the fewest scenarios that fails, if there is one, and then the original. */
+async function withFewerScenarios(
+  original: SimulatedRun,
+  failure: FailureClass,
+  systems: Systems,
+  options: SearchOptions,
+): Promise<{ readonly runs: readonly SimulatedRun[]; readonly trials: number }> {
+  const { plan, verdict } = original;
+  const failed = asFailed(original, failure);
+  if (failed === undefined || plan.aims === undefined) return { runs: [original], trials: 0 };
+  const search = new Search(plan, failed, options);
+  // The first mistake is dated more exactly than the harm that it did.
+  const finding = leadingFinding(verdict.results)?.finding ?? failed.finding;
+  await reduceScenarios(search, { finding, results: verdict.scenarios, system: resolvePlan(plan, systems).system });
+  const smaller = search.best === plan ? [] : [await simulate(resolvePlan(search.best, systems))];
+  return { runs: [...smaller, original], trials: search.trials };
+}
+
+/** The first of these runs that also fails with fixed steps. If none does, the first that fails keeps its scenarios. */
+async function chooseStart(
+  runs: readonly SimulatedRun[],
+  failure: FailureClass,
+  systems: Systems,
+): Promise<{ readonly source: SimulatedRun; readonly run: FailedSimulation } | undefined> {
+  for (const source of runs) {
+    const run = await runWithFixedSteps(source, failure, systems);
+    if (run !== undefined) return { source, run };
+  }
+  const [run] = runs.flatMap((source) => asFailed(source, failure) ?? []);
+  return run === undefined ? undefined : { source: run, run };
+}
+
+/** Repeats the run without its scenarios, which would put back each fault that the search removes. Undefined if it does not fail then. */
+async function runWithFixedSteps(aimed: SimulatedRun, failure: FailureClass, systems: Systems): Promise<FailedSimulation | undefined> {
   const { plan, history } = aimed;
-  if (plan.aims === undefined && plan.limits.minOk === undefined && plan.isShrunk !== true) return aimed;
-  const runFixed = (timed: Plan): Promise<SimulatedRun> => {
-    const fixed = withReadBacks(withoutSkippedCore(withoutAims(timed), history), history);
-    return simulate(resolvePlan(withoutScriptOvertime(withoutMinOk(fixed, history), history), systems));
-  };
+  if (plan.aims === undefined && plan.limits.minOk === undefined && plan.isShrunk !== true) return asFailed(aimed, failure);
   // The stored times come first, because they are easier to read.
-  const rounded = await runFixed(plan);
-  if (plan.aims === undefined || findingOf(failure, rounded.verdict.results) !== undefined) return rounded;
-  return runFixed(withExactTimes(plan, history));
+  for (const timed of plan.aims === undefined ? [plan] : [plan, withExactTimes(plan, history)]) {
+    const fixed = withReadBacks(withoutSkippedCore(withoutAims(timed), history), history);
+    const expansion = resolvePlan(withoutScriptOvertime(withoutMinOk(fixed, history), history), systems);
+    const failed = asFailed(await simulate(expansion), failure);
+    if (failed !== undefined) return failed;
+  }
+  return undefined;
 }
 
 function describeMiss({ build }: Plan, failure: FailureClass, verdict: RunVerdict): string {
@@ -152,30 +189,42 @@ async function regressionPlanOf(smallest: Plan, original: Expansion, failure: Fa
   const { history, verdict: ofSmallest } = await simulate(resolvePlan(smallest, systems));
   const shrunk = asShrunk(withoutUnsent(smallest, scriptOf(history, smallest, original.system)));
   const trimmed = withoutMissingFaults(shrunk, ofSmallest.faults, timelineOf(history));
-  for (const plan of [withNeededFinalReads(trimmed, original), trimmed, shrunk]) {
-    const { verdict } = await simulate(resolvePlan(plan, systems));
-    if (findingOf(failure, verdict.results) !== undefined) return plan;
+  return (await firstThatFails([withNeededFinalReads(trimmed, original), trimmed, shrunk], failure, systems)) ?? smallest;
+}
+
+async function firstThatFails(plans: readonly Plan[], failure: FailureClass, systems: Systems): Promise<Plan | undefined> {
+  for (const plan of plans) {
+    if (asFailed(await simulate(resolvePlan(plan, systems)), failure) !== undefined) return plan;
   }
-  return smallest;
+  return undefined;
+}
+
+interface KeepOptions {
+  readonly failure: FailureClass;
+  readonly before: PlanSize;
+  /** Of the run whose scenarios injected the faults of the plan. */
+  readonly source: RunVerdict;
+  readonly root: string;
+  readonly systems: Systems;
 }
 
 /** Runs the shrunk plan with all of its checkers, twice: the description made from the first run is stored with the second. */
 async function keep(
   shrunk: Plan,
-  failure: FailureClass,
-  before: PlanSize,
-  root: string,
-  systems: Systems,
+  { failure, before, source, root, systems }: KeepOptions,
 ): Promise<Pick<ShrunkRun, 'after' | 'dir' | 'digest' | 'story' | 'reproduce'>> {
   const plan: Plan = { ...shrunk, name: shrunkName(shrunk.name), build: buildId() };
-  const first = await simulate(resolvePlan(plan, systems));
+  const expansion = resolvePlan(plan, systems);
+  const observations: NodeObservation[] = [];
+  const first = await simulate(expansion, { onObservation: (observation) => observations.push(observation) });
   const finding = findingOf(failure, first.verdict.results);
-  const after = finding === undefined ? before : sizeOf(plan, first.history, finding);
-  const steps = describeSteps(plan, first.history);
+  const after = finding === undefined ? before : sizeOf(first.plan, first.history, finding);
+  const elections = electionsIn(observations, epochNameOf(expansion.system));
+  const steps = finding === undefined ? [] : describeRun({ ...first, finding, elections, scenarios: scenariosBehind(first.plan, source) });
   const { finding: leading = finding } = leadingFinding(first.verdict.results) ?? {};
   const story = leading === undefined ? '' : describeShrink(after, steps, leading);
   const note = [...steps, `Shrunk from ${describeSize(before)}.`].join('\n');
-  const { dir, digest, reproduce, ...verdict } = (await simulate(resolvePlan(plan, systems), { root, note })).verdict;
+  const { dir, digest, reproduce, ...verdict } = (await simulate(expansion, { root, note })).verdict;
   if (verdict.outcome === 'broken' || dir === undefined || digest === undefined)
     throw new FaultlineError(verdict.code ?? 'harness-failed', verdict.reason ?? 'the shrunk run was not written');
   if (finding === undefined || digest !== first.verdict.digest)
@@ -187,14 +236,10 @@ async function keep(
   return { after, dir, digest, story, reproduce };
 }
 
-function simulate(expansion: Expansion, how: { root?: string; note?: string; stopOnViolation?: boolean } = {}): Promise<SimulatedRun> {
+function simulate(expansion: Expansion, how: Omit<SimulatedRunOptions, 'expansion' | 'reproduce'> = {}): Promise<SimulatedRun> {
   const reproduce = (dir: string | undefined): string =>
     dir === undefined ? 'npx faultline replay' : `npx faultline replay ${quote(relative('', dir))}`;
   return inNewTask(expansion.system, () => simulateRun({ expansion, reproduce, ...how }));
-}
-
-function progressOf({ trials, elapsedMs, plan, trial }: SearchState): ShrinkProgress {
-  return { trials, elapsedMs, size: sizeOfTrial(plan, trial) };
 }
 
 /** Each round removes something, so the rounds end by themselves. This limit only guards against a defect in a reduction. */
@@ -223,7 +268,6 @@ interface ShrunkPlan {
 export async function shrinkPlan(options: ShrinkPlanOptions): Promise<ShrunkPlan> {
   const search = new Search(options.plan, options.trial, options);
   const reductions: readonly ((search: Search) => Promise<void>)[] = [
-    keepLastScenario,
     (now) => scriptOperations(now, options.scriptOf),
     reduceCore,
     cutOperations,

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { HistoryEvent, Plan } from '../../core/index.ts';
-import { describeShrink, describeSteps, sizeOf, sizeOfTrial } from './search.ts';
+import { sizeOf, sizeOfTrial } from './search.ts';
+import { describeShrink, describeSteps } from './story.ts';
 import { aFinding, historyOf, nemesis, phase, put, smallPlan } from './test-plans.ts';
 
 const client = (type: 'invoke' | 'ok' | 'fail' | 'info', timeMs: number, process: number, rest: Partial<HistoryEvent>): HistoryEvent =>

@@ -38,11 +38,12 @@ export function shrinkCommand(): Command {
     .addHelpText(
       'after',
       `
-Removes faults, clients, keys and time, as long as the same checker finds the same kind of violation. The result is a new run with plan,
-history and report. Ctrl-C ends the search and keeps the smallest plan.
+Removes whole scenarios, and then faults, clients, keys and time, as long as the same checker finds the same kind of violation. The result
+is a new run with plan, history and report. Ctrl-C ends the search and keeps the smallest plan.
 
 In simulation it also removes operations and nodes, and may change the seed and the settings of the system. The result is run twice, to prove
 that it can be reproduced. On real processes each smaller plan is run several times, and the result says in how many runs it fails.
+A scenario that fails alone is kept whole there, because it finds the leader anew in each run.
 
 Exit codes: 0 a plan that still fails, 2 the failure could not be reproduced, 254 no such run or no violation, 255 broken harness.`,
     )
@@ -122,7 +123,11 @@ function describeRate({ count, of }: FailureRate): string {
 function describeShrunk({ before, story, trials, end, dir, fails, reproduce }: ShrunkRun): string {
   const ends: Readonly<Record<ShrunkRun['end'], string>> = {
     minimal: 'nothing else can be removed',
-    budget: 'the time limit was reached; a longer --budget may find a smaller plan',
+    budget: `${fails === undefined ? 'the time limit was reached' : 'the search has used its share of the time limit'}; a longer --budget may find a smaller plan`,
+    scenarios:
+      fails === undefined
+        ? 'the plan keeps its scenarios, because their faults do not repeat the failure at fixed times'
+        : 'the plan keeps whole scenarios, which choose their targets anew in each run',
     interrupted: 'interrupted',
   };
   return [

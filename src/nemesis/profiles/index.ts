@@ -2,7 +2,7 @@
  * A profile is the order of the scenarios in a run. Together they are the one script that chooses the
  * faults, beside the steps of the plan: first those of the time limit, and then the overtime.
  */
-import { awaitEnd, type FaultStep, type Script, sleep, worldNamed } from '../../core/index.ts';
+import { awaitEnd, type FaultStep, type Script, sleep, turnsIn, worldNamed } from '../../core/index.ts';
 import { onlyWhile, whileAgreeing, withSchedule } from '../combinators.ts';
 import { storedFaults } from '../replay.ts';
 import type { ScenarioRunner } from '../runner.ts';
@@ -14,13 +14,11 @@ import { serviceRounds } from './service-rounds.ts';
 
 /** `stored`: the faults that the run which stored this plan has injected. */
 export function* chooseFaults(runner: ScenarioRunner, stored: readonly FaultStep[]): Script {
-  const { view, run, cases } = runner;
+  const { view, run } = runner;
   const { aims, phases, world } = run.plan;
   if (aims === undefined) return yield* sleep(phases.safetyMs);
-  if (view.isAlone) {
-    for (const only of cases) yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, only));
-    return;
-  }
+  const turns = turnsIn(run.plan);
+  if (turns !== undefined) return yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, turns));
 
   const overtime = new Overtime(runner);
   // Real nodes elect other leaders each time, so the stored targets would miss them.

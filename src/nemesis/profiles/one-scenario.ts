@@ -1,7 +1,11 @@
-/** A run of one scenario: it is repeated at each of its places until the time limit, and after that until it is triggered. */
-import { checkRecovery, type Ms, restartsNodes, type Script, sleep, waitFor } from '../../core/index.ts';
+/**
+ * A run of one scenario: it is repeated at each of its places until the time limit, and after that until it is triggered. A shrunk plan
+ * may name the place, and other scenarios that come before each repeat.
+ */
+import { checkRecovery, type Ms, restartsNodes, type ScenarioTurn, type Script, sleep, waitFor } from '../../core/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
-import type { ScenarioCase } from '../scenario-case.ts';
+import { nameOfPlace, type ScenarioCase } from '../scenario-case.ts';
+import { isAt } from '../selection.ts';
 
 /** The load before the first fault. It shows the links and the leader, and writes something that can be lost. */
 const CALM_MS: Ms = 1000;
@@ -10,23 +14,28 @@ const PLACES_WAIT_MS: Ms = 2000;
 /** Elections are partly chance. Any other scenario that has missed this often would miss again. */
 const MISSED_ROUNDS_MAX = 3;
 
-export function* oneScenario(runner: ScenarioRunner, own: ScenarioCase): Script {
-  const { view, run } = runner;
-  const { scenario, registration } = own;
-  const needsWrites = registration?.group === 'failover' && view.clusters.length > 0;
+export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTurn[]): Script {
+  const { view, run, cases } = runner;
+  const round = turns.flatMap((turn) => cases.filter(({ scenario }) => scenario.name === turn.name).map((own) => ({ turn, own })));
+  const last = round.at(-1)?.own;
+  if (last === undefined) return;
+  const needsWrites = cases.some(({ registration }) => registration?.group === 'failover') && view.clusters.length > 0;
   if (!(yield* runner.awaitStart(() => (needsWrites ? view.activity.writes.size > 0 : view.activity.isLoaded)))) return;
   yield* sleep(CALM_MS);
-  yield* waitFor(() => own.openPlaces().length > 0, { ms: PLACES_WAIT_MS });
+  yield* waitFor(() => cases.every((own) => own.openPlaces().length > 0), { ms: PLACES_WAIT_MS });
 
   for (let roundCount = 0; ; roundCount += 1) {
     const faultCount = view.steps().length;
-    for (const place of own.openPlaces()) {
-      if (run.hasViolation() || (roundCount > 0 && !wantsRepeat(runner, own, roundCount))) return;
-      if (own.attempts.length > 0 && scenario.uses.some(restartsNodes)) yield* checkRecovery();
-      if (!(yield* runner.play(scenario, place))) return;
-      yield* runner.keepPace();
+    for (const { turn, own } of round) {
+      for (const place of own.openPlaces().filter((each) => isAt(turn, nameOfPlace(each)))) {
+        if (run.hasViolation() || (roundCount > 0 && !wantsRepeat(runner, last, roundCount))) return;
+        const isFirst = cases.every(({ attempts }) => attempts.length === 0);
+        if (!isFirst && own.scenario.uses.some(restartsNodes)) yield* checkRecovery();
+        if (!(yield* runner.play(own.scenario, place))) return;
+        yield* runner.keepPace();
+      }
     }
-    if (registration?.isOnce === true || view.steps().length === faultCount) return;
+    if (last.registration?.isOnce === true || view.steps().length === faultCount) return;
   }
 }
 

@@ -33,6 +33,7 @@ import {
   servicesWithClients,
   targetsOf,
   traceContainsOf,
+  turnsIn,
   type Workload,
   type WorkloadPlan,
   type WorldName,
@@ -260,7 +261,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   }
   requireSameServices(plan.system, system);
   requireKindsOfScenarios(system);
-  if (plan.aims?.only !== undefined) scenarioNamed(plan.aims.only.name, system);
+  for (const { name } of turnsIn(plan) ?? []) scenarioNamed(name, system);
   const maxNodes = maxNodesOf(system);
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);

@@ -12,6 +12,7 @@ import {
   type ResolvedSystem,
   readsStatus,
   type ScenarioSelection,
+  type ScenarioTurn,
   type ServicePlan,
   serviceOf,
   servicesOf,
@@ -20,6 +21,7 @@ import {
   whoServesWith,
 } from '../../core/index.ts';
 import { FAILOVER_NODES_MIN, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
+import { majorityServes } from '../../scenarios/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { canHaveRoles, clientCountFor } from '../clients/roles.ts';
 import { scenarioNamed } from './scenario-names.ts';
@@ -123,6 +125,26 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
   const limits = plan.aims?.only === undefined ? plan.limits : { ...plan.limits, minOkDuringFaults: 0, ...entry.limits, maxIdleFaults: 1 };
   const timed = { ...plan, limits, phases: { ...plan.phases, safetyMs } };
   return plan.aims?.hasFailovers === true ? watchingFailovers(timed, entry, system, workload) : timed;
+}
+
+/**
+ * The plan of a run with only these scenarios, as `--scenario` would make it, but with the system, load and allowed faults of that run.
+ * Undefined if the run had no scenarios.
+ */
+export function withOnlyTurns({ core, ...plan }: Plan, turns: readonly ScenarioTurn[], system: ResolvedSystem): Plan | undefined {
+  const last = turns.at(-1);
+  if (plan.aims === undefined || last === undefined) return undefined;
+  const { intervalMs: _intervalMs, ...aims } = plan.aims;
+  const { minOk: _minOk, ...limits } = plan.limits;
+  const alone: Plan = {
+    ...plan,
+    faults: [],
+    aims: { ...aims, isChecked: true, only: { name: last.name, isRequired: true }, turns, added: [] },
+    limits: { ...limits, minOkDuringFaults: 0, maxIdleFaults: 1 },
+  };
+  const phases = { ...plan.phases, safetyMs: turns.length * neededTimeMs(alone, system) };
+  if (last.name === majorityServes.name) return { ...alone, phases, ...defined({ core }) };
+  return { ...alone, phases: { ...phases, coreMs: 0 } };
 }
 
 function neededTimeMs({ aims, phases, system: { config, services } }: Plan, system: ResolvedSystem): Ms {

@@ -54,6 +54,7 @@ function mostTellingCore(drawn: CorePlan, view: FullScenarioView): CorePlan {
 
   const spare = view.spareNodes;
   const leaders = view.services.flatMap((service) => view.leaderOf(service) ?? []);
+  if (drawn.stopsLeader === true) return withStopOf(leaders[0], drawn);
   const needed = leaders.length === 0 ? spare.find((node) => seemsNeeded(node, view)) : undefined;
   if (needed !== undefined) return { stops: [{ node: needed, how }], cuts: [] };
 
@@ -63,6 +64,15 @@ function mostTellingCore(drawn: CorePlan, view: FullScenarioView): CorePlan {
   const candidates = leaders.length === 0 ? spare : leaders.filter((node) => spare.includes(node));
   if (candidates.length === 0) return drawn;
   return { stops: [{ node: view.random.item(candidates, 'core', 'aimed'), how }], cuts: [] };
+}
+
+/** The leader changes places with the first node that stays away, in the cuts too. */
+function withStopOf(leader: NodeId | undefined, core: CorePlan): CorePlan {
+  const [first, ...others] = core.stops;
+  if (leader === undefined || first === undefined || core.stops.some(({ node }) => node === leader)) return core;
+  const swapped = (node: NodeId): NodeId => (node === leader ? first.node : node);
+  const cuts = core.cuts.map(({ from, to }) => ({ from: swapped(from), to: swapped(to) }));
+  return { ...core, stops: [{ ...first, node: leader }, ...others], cuts };
 }
 
 /** The drawn core already does without Byzantine nodes, and without those whose disks are damaged. */
