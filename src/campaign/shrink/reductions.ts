@@ -101,7 +101,7 @@ function* withoutFinalReads(plan: Plan, finding: Finding, history: readonly Hist
   yield withPhases(withScript(without, [...script, ...reads]), { safetyMs: plan.phases.safetyMs + READ_WITHIN_MS });
 }
 
-/** Cheap attempts that remove much: operations after the failure, and keys other than that of the finding. */
+/** Cheap attempts that remove much: operations after the failure, keys other than that of the finding, and other clients' reads. */
 export async function cutOperations(search: Search): Promise<void> {
   const { key, events = [] } = search.trial.finding;
   const { history } = search.trial;
@@ -118,7 +118,19 @@ export async function cutOperations(search: Search): Promise<void> {
       ),
     );
   if (lastMs > 0) await search.attempt(endingAt(search.best, lastMs));
+  await search.attempt(withoutOtherReads(search.best, search.trial));
   await bisectEnd(search);
+}
+
+/** Keeps only the reads of the clients that the finding cites. */
+function withoutOtherReads(plan: Plan, { finding, history }: Search['trial']): Plan {
+  const cited = history.filter(isClientEvent).filter(({ index }) => finding.events?.includes(index) === true);
+  const clients = new Set(cited.map(({ process }) => process % plan.load.concurrency));
+  const script = plan.load.script ?? [];
+  return withScript(
+    plan,
+    script.filter(({ client, readOnly }) => !readOnly || clients.has(client)),
+  );
 }
 
 /** Removes operations after `endMs`; the phase ends shortly after it. */

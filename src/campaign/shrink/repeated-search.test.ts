@@ -100,6 +100,19 @@ describe('a search with repeated trials', () => {
     expect(results.map(({ plan }) => [ids(plan), plan.load.concurrency])).toEqual(seeds.map(() => [['f3'], 5]));
   });
 
+  it('returns a smaller plan that it has given up if the larger one fails less often', async () => {
+    const runCounts = new Map<Plan, number>();
+    // Both pass the runs that accept a plan. Then the smallest misses twice, and each other one goes on missing.
+    const chanceOf = (plan: Plan): number => {
+      const count = (runCounts.get(plan) ?? 0) + 1;
+      runCounts.set(plan, count);
+      const hasMissed = count > 5 && (plan.load.concurrency > 1 || count <= 7);
+      return needs(hasMissed ? 0 : 1, 'f3')(plan);
+    };
+    const { plan, fails } = await shrink(1, chanceOf);
+    expect({ clients: plan.load.concurrency, fails }).toEqual({ clients: 1, fails: { count: 8, of: 10 } });
+  });
+
   it('shrinks a rare failure too', async () => {
     const results = await Promise.all(seeds.map((seed) => shrink(seed, needs(0.4, 'f5'), { budgetMs: 4 * 3_600_000 })));
     const sizes = results.map(({ plan }) => plan.faults.length).sort((a, b) => a - b);

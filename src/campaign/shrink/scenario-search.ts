@@ -2,6 +2,7 @@
  * Looks for scenarios that repeat a failure on real processes. A scenario finds the leader itself and waits for what the nodes do, so it is
  * a more dependable test than faults at fixed times. A miss is answered with more repeats in each run, not with a smaller plan.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { Ms, Plan } from '../../core/index.ts';
 import { withPhases } from './plan-edits.ts';
 import {
@@ -13,6 +14,7 @@ import {
   type RepeatedSearchOptions,
   runOnceMore,
 } from './repeated-search.ts';
+import { timelineOf } from './search.ts';
 
 export interface ScenarioSearchOptions<Run extends FailedRun>
   extends Pick<RepeatedSearchOptions<Run>, 'runPlan' | 'discard' | 'progress' | 'now'> {
@@ -20,59 +22,77 @@ export interface ScenarioSearchOptions<Run extends FailedRun>
   readonly plans: readonly Plan[];
   /** A plan that has always failed is not run again if that would end after this time. */
   readonly countUntilMs: Ms;
+  /** Whether the failure came only in the later half of the run's repeats, so that the next run might miss it. */
+  readonly isLate: (run: Run) => boolean;
 }
 
 /** A plan is run at least this often, however long that takes. */
 const RUNS_MIN = 3;
 const LONGER_FACTOR = 3;
+/** So often a plan that fails only now and then is tried again with a longer time limit. */
+const RETRIES_MAX = 2;
+/** A run whose faults ended within this share of its time limit was ended by its violation. */
+const EARLY_SHARE = 0.75;
 
 /** Returns the first plan that always fails, or else the one that fails most often. The runs of all others are discarded. */
 export async function searchScenarios<Run extends FailedRun>(options: ScenarioSearchOptions<Run>): Promise<Candidate<Run> | undefined> {
-  const { plans, runPlan, discard } = options;
   const failed: Candidate<Run>[] = [];
   let best: Candidate<Run> | undefined;
-  const isDependable = async (plan: Plan): Promise<boolean | 'never-failed'> => {
-    const fromMs = options.now();
-    const run = await runPlan(plan, RUNS_MIN);
-    if (run === 'missed' || run === 'not-run') return 'never-failed';
-    const candidate = { plan, run, fails: { count: 1, of: 1 } };
-    failed.push(candidate);
-    await count(candidate, 0, fromMs, options);
-    return missesOf(candidate) === 0;
-  };
-
   try {
-    for (const plan of plans) {
-      let result = await isDependable(plan);
-      if (result === false) result = await isDependable(longer(plan));
-      if (result !== true) continue;
-      best = failed.at(-1);
-      return best;
+    best = await findDependable(failed, options);
+    if (best === undefined && failed.length > 0) {
+      best = failed.reduce(moreDependable);
+      await count(best, () => false, options.now(), options);
     }
-    const likeliest = failed.length === 0 ? undefined : failed.reduce(moreDependable);
-    if (likeliest !== undefined) await count(likeliest, CONFIRMING_RUNS, options.now(), options);
-    best = likeliest;
     return best;
   } finally {
-    for (const { run } of failed.filter((candidate) => candidate !== best)) discard(run);
+    for (const { run } of failed.filter((candidate) => candidate !== best)) options.discard(run);
   }
 }
 
-export function longer(plan: Plan): Plan {
+/** Adds each plan that has failed to `failed`. */
+async function findDependable<Run extends FailedRun>(
+  failed: Candidate<Run>[],
+  options: ScenarioSearchOptions<Run>,
+): Promise<Candidate<Run> | undefined> {
+  const [first, second, ...others] = options.plans;
+  if (first === undefined) return undefined;
+  // The likeliest scenario may have missed by chance, so its second try comes early.
+  const queue = [first, ...(second === undefined ? [] : [second]), longer(first), ...others];
+  for (let plan = queue.shift(); plan !== undefined; plan = queue.shift()) {
+    const wanted = plan;
+    if (failed.some((candidate) => isDeepStrictEqual(candidate.plan, wanted))) continue;
+    const fromMs = options.now();
+    const run = await options.runPlan(plan, 1);
+    if (run === 'missed' || run === 'not-run') continue;
+    const isUsual = options.plans.includes(plan);
+    // If the violation ends the repeats, more of them cost a failing run nothing, and this run is also one of the longer plan.
+    const isLengthened = isUsual && timelineOf(run.history).lastFaultMs < EARLY_SHARE * plan.phases.safetyMs;
+    const candidate = { plan: isLengthened ? longer(plan) : plan, run, fails: { count: 1, of: 1 } };
+    failed.push(candidate);
+    const isTooShort = (): boolean => missesOf(candidate) > 0 || (isUsual && !isLengthened && options.isLate(candidate.run));
+    await count(candidate, isTooShort, fromMs, options);
+    if (!isTooShort()) return candidate;
+    if (failed.length <= RETRIES_MAX) queue.unshift(longer(candidate.plan));
+  }
+  return undefined;
+}
+
+function longer(plan: Plan): Plan {
   return withPhases(plan, { safetyMs: LONGER_FACTOR * plan.phases.safetyMs });
 }
 
 /** `fromMs`: when the last run began. */
 async function count<Run extends FailedRun>(
   candidate: Candidate<Run>,
-  missesMax: number,
+  isRejected: () => boolean,
   fromMs: Ms,
   options: ScenarioSearchOptions<Run>,
 ): Promise<void> {
   const { now, countUntilMs, progress } = options;
   progress(candidate);
   let lastBeganMs = fromMs;
-  while (candidate.fails.of < CONFIRMING_RUNS && missesOf(candidate) <= missesMax) {
+  while (candidate.fails.of < CONFIRMING_RUNS && !isRejected()) {
     const nextEndsMs = now() + (now() - lastBeganMs);
     if (missesOf(candidate) === 0 && candidate.fails.of >= RUNS_MIN && nextEndsMs > countUntilMs) return;
     lastBeganMs = now();

@@ -22,7 +22,7 @@ import { withoutMinOk, withoutSkippedCore, withPhases, withReadBacks } from './p
 import { asShrunk, makePortable } from './regression-plan.ts';
 import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
 import { withRoleInCore, withRoles } from './roles.ts';
-import { longer, searchScenarios } from './scenario-search.ts';
+import { searchScenarios } from './scenario-search.ts';
 import { type PlanSize, type SearchEnd, sizeOf } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
@@ -87,9 +87,9 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   const before = sizeOfCandidate(start);
   report(start);
 
-  const plans = scenarioPlans(withRoleInCore(led), run, failure, system);
+  const plans = scenarioPlans(withRoleInCore(led), run, system);
   const countUntilMs = beganAtMs + COUNTING_FACTOR * first.verdict.durationMs;
-  const alone = await searchScenarios({ ...common, plans, countUntilMs });
+  const alone = await searchScenarios({ ...common, plans, countUntilMs, isLate: ({ verdict }) => isLate(classes, verdict) });
   let best = alone ?? start;
   let end: SearchEnd = interrupted() ? 'interrupted' : 'scenarios';
   if (alone === undefined || alone.fails.count <= missesOf(alone)) {
@@ -118,23 +118,29 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   return { shrunk: { before, after, dir, fails: best.fails, end, trials: trials.count, story, reproduce: reproduceCommand(dir, plan) } };
 }
 
-/** The suspects alone, then the last scenarios of a cluster together, and the first suspect again for longer. */
-function scenarioPlans(plan: Plan, run: StoredFailure, failure: FailureClass, system: ResolvedSystem): Plan[] {
+/** The suspects alone, and then the last scenarios of a cluster together. */
+function scenarioPlans(plan: Plan, run: StoredFailure, system: ResolvedSystem): Plan[] {
   const { results, scenarios } = run.verdict;
   // The first mistake is dated more exactly than the harm that it did.
   const finding = leadingFinding(results)?.finding ?? run.finding;
   const earlier = plan.aims?.hasFailovers === true ? turnsUntil(finding, scenarios) : [];
   const alone = suspectsOf(finding, scenarios).slice(0, SUSPECTS_MAX);
   const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
-  const plans = [...alone.map((turn) => [turn]), ...together].flatMap((turns) => {
-    const usual = withOnlyTurns(plan, turns, system);
-    if (usual === undefined) return [];
-    // The repeats end at a violation, so more of them cost a failing run nothing. But invariants are judged only after the load.
-    const fitted = failure.checker === 'invariants' || turns.length > 1 ? usual : longer(usual);
-    const ownMs = plan.aims?.only === undefined ? 0 : plan.phases.safetyMs;
-    return withPhases(fitted, { safetyMs: Math.max(fitted.phases.safetyMs, ownMs) });
-  });
-  return [...plans, ...plans.slice(0, 1).map(longer)];
+  // A user who ran one scenario for longer may have needed that time.
+  const ownMs = plan.aims?.only === undefined ? 0 : plan.phases.safetyMs;
+  return [...alone.map((turn) => [turn]), ...together]
+    .flatMap((turns) => withOnlyTurns(plan, turns, system) ?? [])
+    .map((usual) => withPhases(usual, { safetyMs: Math.max(usual.phases.safetyMs, ownMs) }));
+}
+
+/** Nodes that fail only the final checks do so after the last repeat, however many there are. */
+function isLate(classes: readonly FailureClass[], { results, scenarios = [], onlyScenario }: RunVerdict): boolean {
+  const repeats = scenarios.filter(({ scenario }) => scenario === onlyScenario?.name);
+  const isDated = ({ checker }: FailureClass): boolean => checker !== 'liveness' || repeats.some(({ didNotRecover }) => didNotRecover);
+  const timesMs = classes.filter(isDated).flatMap((failure) => findingsOf(failure, results).flatMap(({ when }) => when?.fromMs ?? []));
+  const startsMs = repeats.flatMap(({ spans }) => spans.map(({ fromMs }) => fromMs)).sort((a, b) => a - b);
+  const laterHalfMs = startsMs[Math.ceil(startsMs.length / 2)];
+  return laterHalfMs !== undefined && timesMs.length > 0 && timesMs.every((atMs) => atMs >= laterHalfMs);
 }
 
 function electionsOf({ dir }: StoredFailure, plan: Plan, system: ResolvedSystem): Election[] {

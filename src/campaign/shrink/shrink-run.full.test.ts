@@ -105,7 +105,7 @@ describe('a failing simulated run', () => {
     const recorded = simulate(plan);
     const byTrace = { ...recorded, results: { 'raft-safety': recorded.results['raft-safety'] ?? { verdict: 'unknown', findings: [] } } };
     expect(shrunkOf(await shrink(plan, { recorded: byTrace })).story).toContain(
-      ': Leader completeness violated: n1 led term 2 without an entry that n1 had committed, after it lost power.',
+      ': n1 committed an entry that was not on its own disk yet.',
     );
     const finding = { rule: 'never-seen', message: 'Nobody has seen this.' };
     const result = await shrink(plan, { recorded: { ...recorded, results: { statistics: { verdict: 'invalid', findings: [finding] } } } });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { HistoryEvent, Plan } from '../../core/index.ts';
+import type { FaultStep, HistoryEvent, NodeObservation, Plan } from '../../core/index.ts';
 import { sizeOf, sizeOfTrial } from './search.ts';
-import { describeShrink, describeSteps } from './story.ts';
+import { describeRun, describeShrink, describeSteps, electionsIn } from './story.ts';
 import { aFinding, historyOf, nemesis, phase, put, smallPlan } from './test-plans.ts';
 
 const client = (type: 'invoke' | 'ok' | 'fail' | 'info', timeMs: number, process: number, rest: Partial<HistoryEvent>): HistoryEvent =>
@@ -105,4 +105,74 @@ it('a long description is cut', () => {
   const lines = describeSteps(plan, many);
   expect(lines).toHaveLength(41);
   expect(lines.at(-1)).toBe('  and 60 more');
+});
+
+it('an election is told once, from a trace or from polled statuses', () => {
+  const polled = { askedAtMs: 0 };
+  const observations: NodeObservation[] = [
+    { node: 'n1', atMs: 10, epoch: 1 },
+    { node: 'n1', atMs: 20, role: 'leader', leads: true },
+    { node: 'n1', atMs: 25, progress: { committed: 1 } },
+    { node: 'n2', atMs: 30, role: 'follower', leads: false, epoch: 1, polled },
+    { node: 'n2', atMs: 700, role: 'leader', leads: true, epoch: 2, polled },
+    { node: 'n2', atMs: 750, role: 'leader', leads: true, epoch: 2, polled },
+    { node: 'n2', atMs: 800, role: 'leader', leads: true, epoch: 4, polled },
+  ];
+  const events = historyOf(phase('safety', 0), nemesis('fault-begin', 600, { id: 'f1', target: ['n1'] }));
+  expect(describeSteps(plan, events, { elections: electionsIn(observations, 'term') })).toEqual([
+    '    0.020 s  n1 becomes the leader of term 1',
+    '    0.600 s  f1: partition of n1 | n2 n3 n4 n5 begins',
+    '    0.700 s  n2 reports that it is the leader of term 2',
+    '    0.800 s  n2 reports that it is the leader of term 4',
+  ]);
+});
+
+it('without epochs, each change to the leading role is an election', () => {
+  const roles = ['primary', 'primary', 'backup', 'primary'];
+  const observations = roles.map((role, atMs): NodeObservation => ({ node: 'n1', atMs, role, leads: role === 'primary' }));
+  expect(electionsIn(observations)).toEqual([0, 3].map((atMs) => ({ node: 'n1', atMs, text: 'n1 becomes the primary' })));
+});
+
+it('polls with the same answer share a line', () => {
+  const poll = (atMs: number, value: number) => [
+    client('invoke', atMs, 0, { f: 'get', value: null }),
+    client('ok', atMs + 1, 0, { f: 'get', value }),
+  ];
+  const polls = Array.from({ length: 50 }, (_, i) => poll(100 * (i + 1), i < 49 ? 1 : 2));
+  expect(describeSteps(plan, historyOf(phase('final-reads', 0), ...polls.flat()))).toEqual([
+    '    0.100 s  client 0 at n1: get x: ok after 1 ms, saw 1; 48 more like it until 4.900 s',
+    '    5.000 s  client 0 at n1: get x: ok after 1 ms, saw 2',
+  ]);
+});
+
+it('a run of one scenario is told by the repeat of the finding, with the operations that it cites', () => {
+  const startsMs = [1000, 2000, 3000];
+  const faults = startsMs.map((atMs, i): FaultStep => ({ id: `f${i + 1}`, kind: 'kill', target: ['n1'], when: { atMs } }));
+  const events = historyOf(
+    phase('safety', 0),
+    ...startsMs.flatMap((atMs, i) => [
+      nemesis('fault-begin', atMs, { id: `f${i + 1}`, target: ['n1'] }),
+      client('invoke', atMs + 100, 0, {}),
+      client('ok', atMs + 101, 0, {}),
+      nemesis('fault-end', atMs + 500, { id: `f${i + 1}`, state: 'in-force' }),
+    ]),
+  );
+  const { script: _script, ...load } = plan.load;
+  const aims = { randomFaults: [], durationMs: 1, overtimeMs: 0, added: [], only: { name: 'reboot', isRequired: true } };
+  const spans = startsMs.map((fromMs) => ({ fromMs, toMs: fromMs + 900 }));
+  const steps = describeRun({
+    plan: { ...plan, load, faults, aims },
+    history: events,
+    finding: { ...aFinding, events: [7], when: { fromMs: 2100, toMs: 2101 } },
+    elections: [500, 1200, 2200, 3200].map((atMs, i) => ({ node: 'n2', atMs, text: `election ${i + 1}` })),
+    scenarios: [{ scenario: 'reboot', description: 'A node restarts.', place: 'db', state: 'tested', detail: '', spans }],
+  });
+  expect(steps).toEqual([
+    '  Scenario reboot at db: A node restarts.',
+    '    1.200 s  election 2',
+    '    2.000 s  f2: kill of n1 begins',
+    '    2.100 s  client 0 at n1: put x "a": ok after 1 ms',
+    '    2.200 s  election 3',
+    '    2.500 s  f2: kill ends',
+  ]);
 });

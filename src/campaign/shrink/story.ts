@@ -44,12 +44,13 @@ export interface ToldRun extends Required<StoryContext> {
   readonly scenarios: readonly ScenarioResult[];
 }
 
-/** A drawn load has thousands of operations, so only those that the finding cites are told. */
+/** If the operations are too many, as those of a drawn load always are, only those that the finding cites are told. */
 export function describeRun(run: ToldRun): string[] {
   const { plan, finding, scenarios } = run;
-  const history = plan.load.script === undefined ? withCitedOperations(run.history, finding) : run.history;
-  const told = plan.aims?.only === undefined ? { ...run, history } : lastRepeatOf({ ...run, history });
-  return [...describeScenarios(scenarios), ...describeSteps(plan, told.history, told)];
+  const told = plan.aims?.only === undefined ? run : repeatsOfFinding(run);
+  const whole = plan.load.script === undefined ? undefined : describeSteps(plan, told.history, told);
+  if (whole !== undefined && whole.length <= LINES_MAX) return [...describeScenarios(scenarios), ...whole];
+  return [...describeScenarios(scenarios), ...describeSteps(plan, withCitedOperations(told.history, finding), told)];
 }
 
 function withCitedOperations(history: readonly HistoryEvent[], { events = [] }: Finding): HistoryEvent[] {
@@ -58,17 +59,21 @@ function withCitedOperations(history: readonly HistoryEvent[], { events = [] }: 
   return history.filter((event) => !isClientEvent(event) || cited.has(event.index));
 }
 
-/** Leaves out the faults and elections of the repeats before the one in which the finding began, except the leader that they left. */
-function lastRepeatOf(run: ToldRun): ToldRun {
+/** Keeps the faults and elections from the repeat in which the finding began until its end, and the leader before them. */
+function repeatsOfFinding(run: ToldRun): ToldRun {
   const { finding, scenarios, elections } = run;
-  const startsMs = scenarios[0]?.spans.map(({ fromMs }) => fromMs) ?? [];
-  const fromMs = startsMs.findLast((ms) => ms <= (finding.when?.fromMs ?? Number.POSITIVE_INFINITY)) ?? 0;
-  const idOf = ({ value }: HistoryEvent): Json | undefined => (isJsonObject(value) ? value['id'] : undefined);
-  const isOfFault = ({ process, f }: HistoryEvent): boolean => process === 'nemesis' && (f === 'fault-begin' || f === 'fault-end');
-  const ended = new Set(run.history.filter((event) => event.f === 'fault-end' && event.time / 1e6 < fromMs).map(idOf));
-  const history = run.history.filter((event) => !isOfFault(event) || !ended.has(idOf(event)));
+  const { fromMs: beganMs = Number.POSITIVE_INFINITY, toMs = Number.POSITIVE_INFINITY } = finding.when ?? {};
+  const fromMs = scenarios[0]?.spans.findLast((span) => span.fromMs <= beganMs)?.fromMs ?? 0;
+  const idOf = ({ process, value }: HistoryEvent): Json | undefined =>
+    process === 'nemesis' && isJsonObject(value) ? value['id'] : undefined;
+  const isOutside = ({ f, time }: HistoryEvent): boolean =>
+    (f === 'fault-end' && time / 1e6 < fromMs) || (f === 'fault-begin' && time / 1e6 > toMs);
+  const leftOut = new Set(run.history.filter(isOutside).map(idOf));
+  const history = run.history.filter((event) => idOf(event) === undefined || !leftOut.has(idOf(event)));
   const leaderIndex = elections.findLastIndex(({ atMs }) => atMs < fromMs);
-  return { ...run, history, elections: elections.slice(Math.max(0, leaderIndex)) };
+  // A poll may show the decisive election only after the finding.
+  const nextFaultMs = (run.history.find((event) => event.f === 'fault-begin' && isOutside(event))?.time ?? Number.POSITIVE_INFINITY) / 1e6;
+  return { ...run, history, elections: elections.filter(({ atMs }, i) => i >= leaderIndex && atMs < nextFaultMs) };
 }
 
 /** A line for each of these scenarios, with its description. */

@@ -18,6 +18,19 @@ function resultOf({ scenarios = [] }: RunVerdict, name: string) {
   return scenarios.find(({ scenario }) => scenario === name);
 }
 
+it('a shrunk plan runs its scenarios in order, each only at its place', async () => {
+  const { plan } = await systems.simulate(systems.shop(), '--scenario', 'graceful-stop');
+  const turns = [
+    { name: 'repeated-kills', place: 'store' },
+    { name: 'graceful-stop', place: 'api' },
+  ];
+  const { code, verdict } = await systems.run(write('turns.json', JSON.stringify({ ...plan, aims: { ...plan.aims, turns } })));
+  expect(code).toBe(0);
+  expect(verdict.scenarios?.map(({ scenario, placeName }) => ({ name: scenario, place: placeName }))).toEqual(turns);
+  const faults = verdict.faults.map(({ kind, target }) => `${kind} ${target}`);
+  expect([...new Set(faults)]).toEqual(['kill store-1', 'restart api-1']);
+});
+
 describe('a server that stops taking writes after a scenario', () => {
   function runSulking(sulkMs: number) {
     const system = write(
@@ -48,7 +61,8 @@ describe('a server that stops taking writes after a scenario', () => {
     expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'no-recovery' }]);
     expect(resultOf(verdict, 'long-pause')).toMatchObject({ didNotRecover: true });
     expect(verdict.faults.at(-1)).toMatchObject({ scenario: 'long-pause' });
-    expect(await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '1s')).toMatchObject({ code: 0 });
+    const shrunk = await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '1s');
+    expect(shrunk).toMatchObject({ code: 0, stdout: expect.stringContaining('Scenario long-pause') });
   });
 
   it('has failed if it comes back only after its deadline, during the final checks', async () => {

@@ -31,3 +31,10 @@ it('takes away the leader if the seed has drawn no node', () => {
   run.attempt(id);
   expect(run.goal(id)?.evidence).toBe('without n2');
 });
+
+it('takes away the leader in place of the stored node if a shrunk plan says so', () => {
+  const core = { ...plan.core, stopsLeader: true as const };
+  const run = new ScriptedRun({ faults: ['kill'], system, plan: { core }, leaders: ['n2'] });
+  run.attempt(id);
+  expect(run.view.decided().core).toEqual({ ...core, stops: [{ node: 'n2', how: 'dead' }] });
+});
