@@ -17,7 +17,7 @@ function scenariosIn({ aims }: Plan): string[] | undefined {
 
 async function reduce(needed: readonly string[], isLucky: (plan: Plan) => boolean = () => true): Promise<Plan> {
   const search = searchFrom(original, (plan) => isLucky(plan) && needed.every((name) => scenariosIn(plan)?.includes(name)));
-  await reduceScenarios(search, { finding, results, system: resolvePlan(smallPlan).system });
+  await reduceScenarios(search, { findings: [finding], results }, resolvePlan(smallPlan).system);
   return search.best;
 }
 

@@ -2,34 +2,28 @@
  * Removes whole scenarios from a simulated run. A scenario chooses its own targets and times, so it still works without those before it,
  * which fixed steps seldom do. But it meets other elections and operations then, so each candidate gets several seeds.
  */
-import type { Finding, Plan, ResolvedSystem, ScenarioResult, ScenarioTurn } from '../../core/index.ts';
+import type { Plan, ResolvedSystem, ScenarioTurn } from '../../core/index.ts';
 import { withOnlyTurns } from '../../run/index.ts';
 import { withPhases } from './plan-edits.ts';
 import { ddmin, type Search } from './search.ts';
-import { suspectsOf, turnsUntil } from './suspects.ts';
+import { type Evidence, suspectsOf, turnsUntil } from './suspects.ts';
 
 /** By the rank of the suspect. */
-const SEEDS_OF_SUSPECTS: readonly number[] = [24, 8, 4];
+const SEEDS_OF_SUSPECTS: readonly number[] = [16, 8, 8, 4];
 const SEEDS_OF_SEQUENCES = 4;
 
-export interface ScenarioRun {
-  readonly finding: Finding;
-  readonly results: readonly ScenarioResult[] | undefined;
-  readonly system: ResolvedSystem;
-}
-
 /** Tries the suspects alone, and then ever more of the scenarios before the finding. */
-export async function reduceScenarios(search: Search, { finding, results, system }: ScenarioRun): Promise<void> {
+export async function reduceScenarios(search: Search, evidence: Evidence, system: ResolvedSystem): Promise<void> {
   const original = search.best;
   const attempt = (turns: readonly ScenarioTurn[], seedCount: number): Promise<boolean> =>
     search.attemptAny(withSeeds(withOnlyTurns(original, turns, system), seedCount));
 
-  const suspects = suspectsOf(finding, results);
+  const suspects = suspectsOf(evidence);
   for (const [rank, seedCount] of SEEDS_OF_SUSPECTS.entries()) {
     if (await attempt(suspects.slice(rank, rank + 1), seedCount)) return;
   }
 
-  const all = turnsUntil(finding, results);
+  const all = turnsUntil(evidence);
   for (let count = 2; count / 2 < all.length; count *= 2) {
     const turns = all.slice(-count);
     if (!(await attempt(turns, SEEDS_OF_SEQUENCES))) continue;

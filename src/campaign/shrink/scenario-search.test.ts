@@ -40,6 +40,7 @@ async function search({ chances, seed = 1, endsAtViolation = false, countUntilMs
     discard: (run) => expect(kept.delete(run)).toBe(true),
     now: () => nowMs,
     progress: () => {},
+    missed: () => {},
   });
   expect([...kept]).toEqual(best === undefined ? [] : [best.run]);
   return { best, tried };

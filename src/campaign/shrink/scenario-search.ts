@@ -24,6 +24,8 @@ export interface ScenarioSearchOptions<Run extends FailedRun>
   readonly countUntilMs: Ms;
   /** Whether the failure came only in the later half of the run's repeats, so that the next run might miss it. */
   readonly isLate: (run: Run) => boolean;
+  /** Called in place of `progress` if the first run of a plan has not failed. */
+  readonly missed: () => void;
 }
 
 /** A plan is run at least this often, however long that takes. */
@@ -64,6 +66,7 @@ async function findDependable<Run extends FailedRun>(
     if (failed.some((candidate) => isDeepStrictEqual(candidate.plan, wanted))) continue;
     const fromMs = options.now();
     const run = await options.runPlan(plan, 1);
+    if (run === 'missed') options.missed();
     if (run === 'missed' || run === 'not-run') continue;
     const isUsual = options.plans.includes(plan);
     // If the violation ends the repeats, more of them cost a failing run nothing, and this run is also one of the longer plan.
@@ -73,7 +76,8 @@ async function findDependable<Run extends FailedRun>(
     const isTooShort = (): boolean => missesOf(candidate) > 0 || (isUsual && !isLengthened && options.isLate(candidate.run));
     await count(candidate, isTooShort, fromMs, options);
     if (!isTooShort()) return candidate;
-    if (failed.length <= RETRIES_MAX) queue.unshift(longer(candidate.plan));
+    // After a miss, one short run may show that the next suspect suits the bug better.
+    if (failed.length <= RETRIES_MAX) queue.splice(Math.min(1, missesOf(candidate)), 0, longer(candidate.plan));
   }
   return undefined;
 }

@@ -11,7 +11,6 @@ import {
   timingOf,
   withoutAims,
 } from '../../core/index.ts';
-import { leadingFinding } from '../../findings/index.ts';
 import { quote } from '../../report/index.ts';
 import { builtInSystems, type Expansion, requireEnvironment, resolvePlan, withOnlyTurns } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
@@ -27,7 +26,7 @@ import { type PlanSize, type SearchEnd, sizeOf } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
 import { describeRun, describeShrink, type Election, electionsIn } from './story.ts';
-import { scenariosBehind, suspectsOf, turnsUntil } from './suspects.ts';
+import { type Evidence, evidenceIn, scenariosBehind, suspectsOf, turnsUntil } from './suspects.ts';
 
 interface StoredFailure extends FailedRun {
   readonly dir: string;
@@ -41,7 +40,7 @@ const BROKEN_RUNS_MAX = 3;
 /** How often a trial looks whether it must end. */
 const WATCH_MS = 100;
 /** So many scenarios are tried alone, and at most so many together. */
-const SUSPECTS_MAX = 3;
+const SUSPECTS_MAX = 4;
 const TOGETHER_MAX = 3;
 /** A scenario that always fails is counted until shrinking has taken this many times as long as the run. */
 const COUNTING_FACTOR = 3;
@@ -87,9 +86,9 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   const before = sizeOfCandidate(start);
   report(start);
 
-  const plans = scenarioPlans(withRoleInCore(led), run, system);
+  const plans = scenarioPlans(withRoleInCore(led), evidenceIn(first.verdict, classes), system);
   const countUntilMs = beganAtMs + COUNTING_FACTOR * first.verdict.durationMs;
-  const alone = await searchScenarios({ ...common, plans, countUntilMs, isLate: ({ verdict }) => isLate(classes, verdict) });
+  const alone = await searchScenarios({ ...common, missed: () => report(start), plans, countUntilMs, isLate: ({ verdict }) => isLate(classes, verdict) });
   let best = alone ?? start;
   let end: SearchEnd = interrupted() ? 'interrupted' : 'scenarios';
   if (alone === undefined || alone.fails.count <= missesOf(alone)) {
@@ -119,12 +118,9 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
 }
 
 /** The suspects alone, and then the last scenarios of a cluster together. */
-function scenarioPlans(plan: Plan, run: StoredFailure, system: ResolvedSystem): Plan[] {
-  const { results, scenarios } = run.verdict;
-  // The first mistake is dated more exactly than the harm that it did.
-  const finding = leadingFinding(results)?.finding ?? run.finding;
-  const earlier = plan.aims?.hasFailovers === true ? turnsUntil(finding, scenarios) : [];
-  const alone = suspectsOf(finding, scenarios).slice(0, SUSPECTS_MAX);
+function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem): Plan[] {
+  const earlier = plan.aims?.hasFailovers === true ? turnsUntil(evidence) : [];
+  const alone = suspectsOf(evidence).slice(0, SUSPECTS_MAX);
   const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
   // A user who ran one scenario for longer may have needed that time.
   const ownMs = plan.aims?.only === undefined ? 0 : plan.phases.safetyMs;

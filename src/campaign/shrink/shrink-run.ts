@@ -51,7 +51,7 @@ import { shrinkRealRun } from './shrink-real-run.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions, type ShrunkRun, shrunkName } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
 import { describeRun, describeShrink, describeSize, electionsIn } from './story.ts';
-import { scenariosBehind } from './suspects.ts';
+import { evidenceIn, scenariosBehind } from './suspects.ts';
 
 /** If a checker needs longer than this for a trial's history, the plan is no simplification. */
 const TRIAL_CHECKER_BUDGET_MS = 5000;
@@ -124,9 +124,7 @@ async function withFewerScenarios(
   const failed = asFailed(original, failure);
   if (failed === undefined || plan.aims === undefined) return { runs: [original], trials: 0 };
   const search = new Search(plan, failed, options);
-  // The first mistake is dated more exactly than the harm that it did.
-  const finding = leadingFinding(verdict.results)?.finding ?? failed.finding;
-  await reduceScenarios(search, { finding, results: verdict.scenarios, system: resolvePlan(plan, systems).system });
+  await reduceScenarios(search, evidenceIn(verdict, [failure]), resolvePlan(plan, systems).system);
   const smaller = search.best === plan ? [] : [await simulate(resolvePlan(search.best, systems))];
   return { runs: [...smaller, original], trials: search.trials };
 }

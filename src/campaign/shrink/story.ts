@@ -31,6 +31,7 @@ import { type PlanSize, phaseOf } from './search.ts';
 const LINES_MAX = 40;
 const VALUE_CHARS_MAX = 60;
 const FOLDED_MIN = 3;
+const SCENARIOS_DESCRIBED_MAX = 3;
 
 /** A failing run in a few lines: its size, its steps, and the finding. */
 export function describeShrink(size: PlanSize, steps: readonly string[], finding: Finding): string {
@@ -79,6 +80,7 @@ function repeatsOfFinding(run: ToldRun): ToldRun {
 /** A line for each of these scenarios, with its description. */
 function describeScenarios(results: readonly ScenarioResult[]): string[] {
   const names = [...new Set(results.map(({ scenario }) => scenario))];
+  if (names.length > SCENARIOS_DESCRIBED_MAX) return [readable(`  Scenarios ${names.join(', ')}`)];
   return names.map((name) => {
     const own = results.filter(({ scenario }) => scenario === name);
     const places = own.flatMap(({ place }) => place ?? []);

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FaultReport, FaultStep, ScenarioResult } from '../../core/index.ts';
-import { scenariosBehind, suspectsOf, turnsUntil } from './suspects.ts';
+import { classesOfRun } from './failure-class.ts';
+import { evidenceIn, scenariosBehind, suspectsOf, turnsUntil } from './suspects.ts';
 import { aFinding, smallPlan } from './test-plans.ts';
 
 function ran(scenario: string, startsMs: readonly number[], place?: string): ScenarioResult {
@@ -19,16 +20,23 @@ const results = [
 const finding = { ...aFinding, when: { fromMs: 2900, toMs: 3500 }, scenarios: [{ name: 'c', place: 'db (stalls)' }] };
 
 it('suspects the named scenario at its place, then the nearest ones, and none that came later', () => {
-  expect(suspectsOf(finding, results)).toEqual([{ name: 'c', place: 'db' }, { name: 'c', place: 'cache' }, { name: 'b' }, { name: 'a' }]);
+  expect(suspectsOf({ findings: [finding], results })).toEqual([{ name: 'c', place: 'db' }, { name: 'c', place: 'cache' }, { name: 'b' }, { name: 'a' }]);
+});
+
+it('also suspects the scenario of a later finding of the same kind', () => {
+  const at = (atMs: number, name: string, rule = aFinding.rule) => ({ ...aFinding, rule, when: { fromMs: atMs, toMs: atMs }, scenarios: [{ name }] });
+  const findings = [at(5500, 'd'), at(3500, 'c', 'another-rule'), at(2500, 'b')];
+  const verdict = { results: { own: { verdict: 'invalid' as const, findings } }, scenarios: results };
+  expect(suspectsOf(evidenceIn(verdict, classesOfRun(verdict)))).toEqual([{ name: 'b' }, { name: 'd' }, { name: 'a' }]);
 });
 
 it('suspects the last scenarios if the finding has no date', () => {
-  expect(suspectsOf(aFinding, results).slice(0, 2)).toEqual([{ name: 'd' }, { name: 'a' }]);
-  expect(suspectsOf(aFinding, undefined)).toEqual([]);
+  expect(suspectsOf({ findings: [aFinding], results }).slice(0, 2)).toEqual([{ name: 'd' }, { name: 'a' }]);
+  expect(suspectsOf({ findings: [aFinding], results: [] })).toEqual([]);
 });
 
 it('lists the scenarios until the suspect in their order', () => {
-  expect(turnsUntil(finding, results)).toEqual([{ name: 'a' }, { name: 'b' }, { name: 'c', place: 'db' }]);
+  expect(turnsUntil({ findings: [finding], results })).toEqual([{ name: 'a' }, { name: 'b' }, { name: 'c', place: 'db' }]);
 });
 
 it('names only the scenarios whose faults are left', () => {

@@ -9,20 +9,51 @@ import {
   type ScenarioTurn,
   type Span,
 } from '../../core/index.ts';
+import { findingsInOrder, leadingFinding } from '../../findings/index.ts';
+import { type FailureClass, findingsOf } from './failure-class.ts';
 
 /** One time that a scenario ran at one place. */
 interface Attempt extends Span {
   readonly result: ScenarioResult;
 }
 
-/** The scenarios that the finding names, and then those that ran nearest to its beginning. None began after it. */
-export function suspectsOf(finding: Finding, results: readonly ScenarioResult[] = []): ScenarioTurn[] {
-  return distinct(bySuspicion(finding, results).map(turnOf));
+/** What a failed run says about its scenarios. */
+export interface Evidence {
+  /** The first finding, and then the others that are like the failure. */
+  readonly findings: readonly Finding[];
+  readonly results: readonly ScenarioResult[];
+}
+
+/** The first mistake is dated more exactly than the harm that it did. */
+export function evidenceIn(verdict: Pick<RunVerdict, 'results' | 'scenarios'>, classes: readonly FailureClass[]): Evidence {
+  const { results, scenarios = [] } = verdict;
+  const first = leadingFinding(results)?.finding;
+  const alike = classes.flatMap((failure) => findingsOf(failure, results));
+  const inOrder = findingsInOrder(results).flatMap(({ finding }) => (alike.includes(finding) ? finding : []));
+  return { findings: [...new Set([first ?? [], inOrder].flat())], results: scenarios };
+}
+
+/**
+ * First the scenarios that the first finding names. Then, in turn, one that a later finding names, and one that ran near the first
+ * finding: a later finding may be the same bug in a scenario that suits it better, or only a consequence.
+ */
+export function suspectsOf({ findings: [first, ...later], results }: Evidence): ScenarioTurn[] {
+  if (first === undefined) return [];
+  const named = (finding: Finding): ScenarioTurn[] =>
+    bySuspicion(finding, results)
+      .filter(({ result }) => finding.scenarios?.some(({ name }) => name === result.scenario))
+      .map(turnOf);
+  const own = distinct(named(first));
+  const others = (turns: readonly ScenarioTurn[]): ScenarioTurn[] => distinct([...own, ...turns]).slice(own.length);
+  const ofLater = others(later.flatMap((finding) => named(finding).slice(0, 1)));
+  const near = others(bySuspicion(first, results).map(turnOf));
+  const inTurn = Array.from({ length: Math.max(ofLater.length, near.length) }, (_, i) => [ofLater[i] ?? [], near[i] ?? []].flat());
+  return distinct([...own, ...inTurn.flat()]);
 }
 
 /** The scenarios of the run in their order, until the one that is suspected most. Repeats in a row count once. */
-export function turnsUntil(finding: Finding, results: readonly ScenarioResult[] = []): ScenarioTurn[] {
-  const [suspect] = bySuspicion(finding, results);
+export function turnsUntil({ findings: [first], results }: Evidence): ScenarioTurn[] {
+  const [suspect] = first === undefined ? [] : bySuspicion(first, results);
   if (suspect === undefined) return [];
   const earlier = attemptsOf(results).filter(({ fromMs }) => fromMs < suspect.fromMs);
   const turns = [...earlier, suspect].map(turnOf);
