@@ -3,7 +3,7 @@
  * not need, which includes what a run of the fixed program needs to pass.
  */
 import { join } from 'node:path';
-import type { FaultReport, Plan, ScriptedOperation } from '../../core/index.ts';
+import { defined, type FaultReport, type Plan, type ScriptedOperation } from '../../core/index.ts';
 import { buildId, type Expansion } from '../../run/index.ts';
 import { openRun, runFiles, writeAtomically } from '../../store/index.ts';
 import { parsePlan, portablePlan } from '../../suite/index.ts';
@@ -38,6 +38,12 @@ export function withoutMissingFaults(plan: Plan, faults: readonly FaultReport[],
   if (idleCount <= begun.length * (plan.limits.maxIdleFaults ?? 0.5)) return kept;
   const maxIdleFaults = Math.ceil((100 * idleCount) / begun.length) / 100;
   return { ...kept, limits: { ...kept.limits, maxIdleFaults } };
+}
+
+/** A scenario that runs alone may have any number of idle faults, because it must be triggered instead. Its fixed steps have no such goal. */
+export function withIdleLimitOf({ limits: { maxIdleFaults } }: Plan, plan: Plan): Plan {
+  const { maxIdleFaults: _ofScenario, ...limits } = plan.limits;
+  return { ...plan, limits: { ...limits, ...defined({ maxIdleFaults }) } };
 }
 
 /** A model decides any history. Other checkers, like those of sets and invariants, need the final reads for a pass. */

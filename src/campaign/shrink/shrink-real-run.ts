@@ -88,7 +88,13 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
 
   const plans = scenarioPlans(withRoleInCore(led), evidenceIn(first.verdict, classes), system);
   const countUntilMs = beganAtMs + COUNTING_FACTOR * first.verdict.durationMs;
-  const alone = await searchScenarios({ ...common, missed: () => report(start), plans, countUntilMs, isLate: ({ verdict }) => isLate(classes, verdict) });
+  const alone = await searchScenarios({
+    ...common,
+    missed: () => report(start),
+    plans,
+    countUntilMs,
+    isLate: ({ verdict }) => isLate(classes, verdict),
+  });
   let best = alone ?? start;
   let end: SearchEnd = interrupted() ? 'interrupted' : 'scenarios';
   if (alone === undefined || alone.fails.count <= missesOf(alone)) {
@@ -123,7 +129,7 @@ function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem): 
   const alone = suspectsOf(evidence).slice(0, SUSPECTS_MAX);
   const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
   // A user who ran one scenario for longer may have needed that time.
-  const ownMs = plan.aims?.only === undefined ? 0 : plan.phases.safetyMs;
+  const ownMs = plan.aims?.only === undefined || plan.isShrunk === true ? 0 : plan.phases.safetyMs;
   return [...alone.map((turn) => [turn]), ...together]
     .flatMap((turns) => withOnlyTurns(plan, turns, system) ?? [])
     .map((usual) => withPhases(usual, { safetyMs: Math.max(usual.phases.safetyMs, ownMs) }));

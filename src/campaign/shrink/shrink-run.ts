@@ -44,7 +44,7 @@ import {
   type ScriptOf,
   scriptOperations,
 } from './reductions.ts';
-import { asShrunk, makePortable, withNeededFinalReads, withoutMissingFaults, withoutUnsent } from './regression-plan.ts';
+import { asShrunk, makePortable, withIdleLimitOf, withNeededFinalReads, withoutMissingFaults, withoutUnsent } from './regression-plan.ts';
 import { reduceScenarios } from './scenario-reductions.ts';
 import { type PlanSize, Search, type SearchEnd, type SearchOptions, sizeOf, sizeOfTrial, type Trial, timelineOf } from './search.ts';
 import { shrinkRealRun } from './shrink-real-run.ts';
@@ -185,7 +185,7 @@ function oracleFor(original: Plan, failure: FailureClass, systems: Systems): (pl
 /** Adds what a pass needs to the smallest plan, as far as it then still fails. */
 async function regressionPlanOf(smallest: Plan, original: Expansion, failure: FailureClass, systems: Systems): Promise<Plan> {
   const { history, verdict: ofSmallest } = await simulate(resolvePlan(smallest, systems));
-  const shrunk = asShrunk(withoutUnsent(smallest, scriptOf(history, smallest, original.system)));
+  const shrunk = asShrunk(withIdleLimitOf(original.plan, withoutUnsent(smallest, scriptOf(history, smallest, original.system))));
   const trimmed = withoutMissingFaults(shrunk, ofSmallest.faults, timelineOf(history));
   return (await firstThatFails([withNeededFinalReads(trimmed, original), trimmed, shrunk], failure, systems)) ?? smallest;
 }

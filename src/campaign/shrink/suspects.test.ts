@@ -20,11 +20,21 @@ const results = [
 const finding = { ...aFinding, when: { fromMs: 2900, toMs: 3500 }, scenarios: [{ name: 'c', place: 'db (stalls)' }] };
 
 it('suspects the named scenario at its place, then the nearest ones, and none that came later', () => {
-  expect(suspectsOf({ findings: [finding], results })).toEqual([{ name: 'c', place: 'db' }, { name: 'c', place: 'cache' }, { name: 'b' }, { name: 'a' }]);
+  expect(suspectsOf({ findings: [finding], results })).toEqual([
+    { name: 'c', place: 'db' },
+    { name: 'c', place: 'cache' },
+    { name: 'b' },
+    { name: 'a' },
+  ]);
 });
 
 it('also suspects the scenario of a later finding of the same kind', () => {
-  const at = (atMs: number, name: string, rule = aFinding.rule) => ({ ...aFinding, rule, when: { fromMs: atMs, toMs: atMs }, scenarios: [{ name }] });
+  const at = (atMs: number, name: string, rule = aFinding.rule) => ({
+    ...aFinding,
+    rule,
+    when: { fromMs: atMs, toMs: atMs },
+    scenarios: [{ name }],
+  });
   const findings = [at(5500, 'd'), at(3500, 'c', 'another-rule'), at(2500, 'b')];
   const verdict = { results: { own: { verdict: 'invalid' as const, findings } }, scenarios: results };
   expect(suspectsOf(evidenceIn(verdict, classesOfRun(verdict)))).toEqual([{ name: 'b' }, { name: 'd' }, { name: 'a' }]);

@@ -77,6 +77,25 @@ it('finds the fault that matters, and keeps only that plan when it is interrupte
   expect(processesOf(folder.path)).toEqual([]);
 });
 
+it('keeps a scenario at its place if that fails alone', async () => {
+  const scenario = `scenarios: [{
+    name: 'reboot', uses: ['pause', 'kill'], places: () => ['pause', 'kill'],
+    run: (kind, { underLoad }) => underLoad({ kind, target: 'n1' }, 100),
+  }],`;
+  writeFileSync(at('rebooted.mjs'), system.replace("status: '/status',", `status: '/status', ${scenario}`));
+  const options = ['--system', './rebooted.mjs', '--nodes', '1', '--workload', 'register', '--scenario', 'reboot', '--time-limit', '2s'];
+  const found = await runBuilt(folder.path, 'run', ...options, '--seed', '1', '--results', 'alone');
+  expect(found.code, found.stdout + found.stderr).toBe(1);
+
+  const { code, stdout, stderr } = await runBuilt(folder.path, 'shrink', 'alone/latest', '--results', 'alone');
+  expect(code, stderr).toBe(0);
+  expect(stdout).toContain('Scenario reboot at kill');
+  expect(stdout).toMatch(/fails in (\d+) of \1 runs/);
+  const { aims } = JSON.parse(readFileSync(at('alone', 'latest', 'plan.json'), 'utf8'));
+  expect(aims.turns).toEqual([{ name: 'reboot', place: 'kill' }]);
+  expect((await runBuilt(folder.path, 'run', 'alone/latest/plan.json', '--results', 'alone')).code).toBe(1);
+});
+
 it('says that it reproduced nothing if the budget ends the first trial, and leaves the results as they were', async () => {
   const files = () => [realpathSync(at('results', 'latest')), ...readdirSync(at('results'), { recursive: true })];
   const before = files();
