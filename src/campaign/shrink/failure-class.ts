@@ -1,5 +1,5 @@
 import { type CheckerResult, type Finding, isKnown, type RunVerdict } from '../../core/index.ts';
-import { failureKindOf, leadingFinding } from '../../findings/index.ts';
+import { failureKindOf, findingsInOrder, leadingFinding } from '../../findings/index.ts';
 
 /** Two failures are the same if their checker, their rule and their kind are equal. The kind comes from the evidence, if it has one. */
 export interface FailureClass {
@@ -23,6 +23,13 @@ export function classesOfRun(verdict: Pick<RunVerdict, 'results'>): FailureClass
   const failure = classOfRun(verdict);
   const leading = leadingFinding(verdict.results);
   return failure === undefined || leading === undefined ? [] : [failure, classOf(leading.checker, leading.finding)];
+}
+
+/** The classes of all findings that count. */
+export function allClassesOf({ results }: Pick<RunVerdict, 'results'>): FailureClass[] {
+  const all = findingsInOrder(results).filter(({ finding }) => !isKnown(finding));
+  const classes = all.map(({ checker, finding }) => classOf(checker, finding));
+  return classes.filter((each, i) => classes.findIndex((other) => sameClass(each, other)) === i);
 }
 
 /** The first finding of this class, if the run has one. */

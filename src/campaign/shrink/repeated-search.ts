@@ -7,6 +7,8 @@ import type { FailureRate } from './shrink-result.ts';
 export interface FailedRun {
   readonly finding: Finding;
   readonly history: readonly HistoryEvent[];
+  /** It has only another finding of the original run, which may have ended it first. It counts, but is never the run that is kept. */
+  readonly isAside?: true;
 }
 
 /** A plan that has failed, with one of its failed runs and the count of all its runs. */
@@ -165,7 +167,9 @@ export async function runOnceMore<Run extends FailedRun>(
   const { count, of } = candidate.fails;
   const run = await runPlan(candidate.plan, CONFIRMING_RUNS - of);
   if (run === 'not-run') return false;
-  if (run !== 'missed') {
+  if (run !== 'missed' && run.isAside === true) {
+    discard(run);
+  } else if (run !== 'missed') {
     discard(candidate.run);
     candidate.run = run;
   }

@@ -15,9 +15,11 @@ interface Model {
   readonly seed?: number;
   readonly endsAtViolation?: boolean;
   readonly countUntilMs?: number;
+  /** Whether the run with this number, from 1, has only another finding of the original run. */
+  readonly isAside?: (name: string, number: number) => boolean;
 }
 
-async function search({ chances, seed = 1, endsAtViolation = false, countUntilMs = Number.POSITIVE_INFINITY }: Model) {
+async function search({ chances, seed = 1, endsAtViolation = false, countUntilMs = Number.POSITIVE_INFINITY, isAside }: Model) {
   let nowMs = 0;
   const tried: string[] = [];
   const kept = new Set<object>();
@@ -32,7 +34,8 @@ async function search({ chances, seed = 1, endsAtViolation = false, countUntilMs
       nowMs += loadMs;
       if (index === -1) return 'missed';
       const history = historyOf(phase('safety', 0), nemesis('fault-end', loadMs, { id: 'f1' }));
-      const run = { finding: aFinding, history, isLate: index >= repeats.length / 2 };
+      const aside = isAside?.(name, tried.length) === true ? { isAside: true as const } : {};
+      const run = { finding: aFinding, history, isLate: index >= repeats.length / 2, ...aside };
       kept.add(run);
       return run;
     },
@@ -69,6 +72,17 @@ it('repeats a scenario that fails by chance until its test is dependable', async
   const results = await Promise.all(seeds.map((seed) => search({ chances: { a: chance }, seed, countUntilMs: 12 * USUAL_MS })));
   const chancesOfRuns = results.map(({ best }) => 1 - (1 - chance) ** ((best?.plan.phases.safetyMs ?? 0) / REPEAT_MS));
   expect(chancesOfRuns.filter((each) => each > 0.98).length).toBeGreaterThanOrEqual(48);
+});
+
+it('counts a run that another finding has ended, but keeps one with the failure itself', async () => {
+  const { best } = await search({ chances: { a: 1 }, isAside: (_, number) => number !== 2 });
+  expect(best?.fails).toEqual({ count: 10, of: 10 });
+  expect(best?.run).not.toHaveProperty('isAside');
+});
+
+it('does not take a scenario that shows only another finding', async () => {
+  const { best } = await search({ chances: { a: 1, b: 1 }, isAside: (name) => name === 'a' });
+  expect(best?.plan.name).toBe('b');
 });
 
 it('returns nothing if no scenario fails', async () => {

@@ -65,7 +65,7 @@ async function findDependable<Run extends FailedRun>(
     const wanted = plan;
     if (failed.some((candidate) => isDeepStrictEqual(candidate.plan, wanted))) continue;
     const fromMs = options.now();
-    const run = await options.runPlan(plan, 1);
+    const run = await firstRun(plan, options);
     if (run === 'missed') options.missed();
     if (run === 'missed' || run === 'not-run') continue;
     const isUsual = options.plans.includes(plan);
@@ -80,6 +80,19 @@ async function findDependable<Run extends FailedRun>(
     if (failed.length <= RETRIES_MAX) queue.splice(Math.min(1, missesOf(candidate)), 0, longer(candidate.plan));
   }
   return undefined;
+}
+
+/** A plan must show the failure itself once. Otherwise the search could drift to another bug of the same run. */
+async function firstRun<Run extends FailedRun>(
+  plan: Plan,
+  { runPlan, discard }: ScenarioSearchOptions<Run>,
+): Promise<Run | 'missed' | 'not-run'> {
+  for (let count = 0; count < RUNS_MIN; count += 1) {
+    const run = await runPlan(plan, 1);
+    if (typeof run === 'string' || run.isAside !== true) return run;
+    discard(run);
+  }
+  return 'missed';
 }
 
 function longer(plan: Plan): Plan {

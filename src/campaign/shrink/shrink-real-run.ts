@@ -16,7 +16,7 @@ import { builtInSystems, type Expansion, requireEnvironment, resolvePlan, withOn
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { runCampaign } from '../run-campaign.ts';
-import { classesOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
+import { allClassesOf, classesOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
 import { withoutMinOk, withoutSkippedCore, withPhases, withReadBacks } from './plan-edits.ts';
 import { asShrunk, makePortable } from './regression-plan.ts';
 import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
@@ -74,9 +74,9 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
     const expansion = isSound(candidate, fixed, failure, system) ? resolvable(candidate, systems) : undefined;
     const verdict = expansion === undefined ? undefined : await trials.run(expansion, wantedMax);
     if (verdict === undefined) return 'not-run';
-    const failed = storedFailure(classes, verdict, candidate);
+    const failed = storedFailure(classes, verdict, candidate) ?? failureAside(first.verdict, verdict, candidate);
     if (failed === undefined) trials.remove(verdict);
-    else failures += 1;
+    else if (failed.isAside !== true) failures += 1;
     return failed ?? 'missed';
   };
   const report = (best: Candidate<StoredFailure>): void =>
@@ -252,6 +252,12 @@ function storedFailure(classes: readonly FailureClass[], verdict: RunVerdict, pl
   const [finding] = classes.flatMap((failure) => findingsOf(failure, results).sort((a, b) => lastEvent(a) - lastEvent(b)));
   if (outcome !== 'violation' || finding === undefined || dir === undefined) return undefined;
   return { finding, dir, verdict, history: [...openRun(dir, () => plan).history()] };
+}
+
+/** Only scenarios end at their first violation, so only they can hide the failure behind another finding of the original run. */
+function failureAside(original: RunVerdict, verdict: RunVerdict, plan: Plan): StoredFailure | undefined {
+  const failed = plan.aims === undefined ? undefined : storedFailure(allClassesOf(original), verdict, plan);
+  return failed === undefined ? undefined : { ...failed, isAside: true };
 }
 
 function sizeOfCandidate({ plan, run }: Candidate<FailedRun>): PlanSize {
