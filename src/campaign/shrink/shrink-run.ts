@@ -220,7 +220,8 @@ async function keep(
   const elections = electionsIn(observations, epochNameOf(expansion.system));
   const steps = finding === undefined ? [] : describeRun({ ...first, finding, elections, scenarios: scenariosBehind(first.plan, source) });
   const { finding: leading = finding } = leadingFinding(first.verdict.results) ?? {};
-  const story = leading === undefined ? '' : describeShrink(after, steps, leading);
+  const isAlike = leading?.rule === finding?.rule;
+  const story = leading === undefined ? '' : describeShrink(after, steps, leading, isAlike ? undefined : finding);
   const note = [...steps, `Shrunk from ${describeSize(before)}.`].join('\n');
   const { dir, digest, reproduce, ...verdict } = (await simulate(expansion, { root, note })).verdict;
   if (verdict.outcome === 'broken' || dir === undefined || digest === undefined)

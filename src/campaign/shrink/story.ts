@@ -33,9 +33,11 @@ const VALUE_CHARS_MAX = 60;
 const FOLDED_MIN = 3;
 const SCENARIOS_DESCRIBED_MAX = 3;
 
-/** A failing run in a few lines: its size, its steps, and the finding. */
-export function describeShrink(size: PlanSize, steps: readonly string[], finding: Finding): string {
-  return [`${describeSize(size)}: ${readable(describeFinding(finding))}.`, ...steps, `  Found: ${readable(finding.message)}`].join('\n');
+/** A failing run in a few lines: its size, its steps, and its first finding. `later`: the failure that was shrunk, if that is another one. */
+export function describeShrink(size: PlanSize, steps: readonly string[], finding: Finding, later: Finding = finding): string {
+  const lines = [`${describeSize(size)}: ${readable(describeFinding(finding))}.`, ...steps, `  Found: ${readable(finding.message)}`];
+  if (later !== finding) lines.push(`  Then: ${readable(describeFinding(later))}.`);
+  return lines.join('\n');
 }
 
 export interface ToldRun extends Required<StoryContext> {

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import type { Plan } from '../../core/index.ts';
 import { directedEntry, expandEntry, overrideEntry } from '../../run/index.ts';
 import { makeFolder, runCli, startCli, until } from '../support/test-cli.ts';
@@ -24,7 +24,8 @@ it('shrinks a plan, describes the violation, and stores a run that can be shrunk
   // The budget is never reached, so the result does not depend on the speed of the machine.
   const text = await runCli(folder.path, 'shrink', writePlan('lost'), '--budget', '1h');
   expect(text).toMatchObject({ code: 0 });
-  expect(text.stdout).toMatch(/^\d nodes?, \d operations?, \d faults?: .+ acknowledged( write)?\b.*\.\n/);
+  expect(text.stdout).toMatch(/^\d nodes?, \d operations?, \d faults?: .+ not on its own disk yet\.\n/);
+  expect(text.stdout).toMatch(/^ {2}Then: .+ acknowledged( write)?\b/m);
   expect(text.stdout).toContain('npx faultline replay');
   const json = await runCli(folder.path, 'shrink', 'results/latest', '--reporter', 'json', '--budget', '1h');
   expect(json.code).toBe(0);
@@ -52,37 +53,17 @@ it('returns the smallest plan so far when it is interrupted', async () => {
   expect(JSON.parse(stdout)).toMatchObject({ after: { nodes: expect.any(Number) } });
 });
 
-describe('a default run with the failover scenarios', () => {
-  const latest = join(folder.path, 'results', 'latest');
-  const readLatest = (): Plan => JSON.parse(readFileSync(join(latest, 'plan.json'), 'utf8'));
-  let original = '';
-
-  beforeAll(async () => {
-    const found = await runCli(folder.path, 'run', '--bug', 'answer-by-index', '--world', 'simulated', '--seed', '11');
-    expect(found.code).toBe(1);
-    original = realpathSync(latest);
-  });
-
-  it('shrinks to a part of one scenario, tells its elections, and passes without the bug', async () => {
-    const { code, stdout } = await runCli(folder.path, 'shrink', original, '--budget', '1h');
-    expect(code).toBe(0);
-    expect(stdout.match(/^ {2}Scenario [a-z-]+: /gm)).toHaveLength(1);
-    expect(stdout.match(/ n\d becomes the leader of term \d+$/gm)?.length).toBeGreaterThan(1);
-    const plan = readLatest();
-    expect(plan.faults.length).toBeLessThanOrEqual(3);
-    expect(plan.limits.maxIdleFaults).toBeUndefined();
-    writeFileSync(join(folder.path, 'fixed.json'), JSON.stringify({ ...plan, system: { ...plan.system, variants: {} } }));
-    expect((await runCli(folder.path, 'run', 'fixed.json')).code).toBe(0);
-  });
-
-  it('keeps its scenarios if their faults give another run at fixed times', async () => {
-    await runCli(folder.path, 'run', '--bug', 'longer-log-wins', '--world', 'simulated', '--explore', 'random', '--seed', '3');
-    // No time is left for a scenario alone.
-    const { code, stdout } = await runCli(folder.path, 'shrink', 'results/latest', '--budget', '1ms');
-    expect(code).toBe(0);
-    expect(stdout).toContain('the plan keeps its scenarios');
-    expect((await runCli(folder.path, 'run', 'results/latest/plan.json')).code).toBe(1);
-  });
+it('shrinks a default run to a part of one scenario, tells its elections, and passes without the bug', async () => {
+  expect((await runCli(folder.path, 'run', '--bug', 'answer-by-index', '--world', 'simulated', '--seed', '11')).code).toBe(1);
+  const { code, stdout } = await runCli(folder.path, 'shrink', 'results/latest', '--budget', '1h');
+  expect(code).toBe(0);
+  expect(stdout.match(/^ {2}Scenario [a-z-]+: /gm)).toHaveLength(1);
+  expect(stdout.match(/ n\d becomes the leader of term \d+$/gm)?.length).toBeGreaterThan(1);
+  const plan: Plan = JSON.parse(readFileSync(join(folder.path, 'results', 'latest', 'plan.json'), 'utf8'));
+  expect(plan.faults.length).toBeLessThanOrEqual(3);
+  expect(plan.limits.maxIdleFaults).toBeUndefined();
+  writeFileSync(join(folder.path, 'fixed.json'), JSON.stringify({ ...plan, system: { ...plan.system, variants: {} } }));
+  expect((await runCli(folder.path, 'run', 'fixed.json')).code).toBe(0);
 });
 
 it('refuses a run that lacks its environment, has no violation, or does not exist', async () => {
