@@ -66,12 +66,18 @@ describe('the date of a finding', () => {
   it('is for a lost write the time from the last read that showed it to the first that missed it', () => {
     const read = (key: string, value: number, atMs: number): [number, object][] => [
       [atMs, { process: 0, type: 'invoke', f: 'get', key, value: null }],
-      [atMs + 10, { process: 0, type: 'ok', f: 'get', key, value }],
+      [atMs + 10, { process: 0, type: 'ok', f: 'get', key, value, node: 'n1' }],
     ];
     const lost = missed('lost-write', 1000, 5000);
     expect(dated(lost).when).toEqual({ fromMs: 1000, toMs: 5000 });
     const history = historyOf(...read('k1', 7, 2000), ...read('k1', 7, 3000), ...read('k2', 7, 4000));
     expect(dated(lost, { history }).when).toEqual({ fromMs: 3000, toMs: 5000 });
+
+    // n1 has answered these reads. After it was replaced, its memory says nothing about the log of its successor.
+    const replaced = polls([900, 'n1', 'leader', 1], [2500, 'n2', 'leader', 2]);
+    expect(dated(lost, { history, statuses: replaced }).when).toEqual({ fromMs: 2000, toMs: 5000 });
+    const elected = polls([900, 'n2', 'leader', 1], [2500, 'n1', 'leader', 2]);
+    expect(dated(lost, { history, statuses: elected }).when).toEqual({ fromMs: 3000, toMs: 5000 });
   });
 
   it('is absent if the finding cites nothing', () => {
@@ -142,6 +148,10 @@ describe('the headline of a violation', () => {
     const unconfirmedRead = mistake(2000, { explains: 'stale-read' });
     expect(headline(missed('lost-write', 1000, 5000), unconfirmedRead)).toBe('n2 led without an entry');
     expect(headline(missed('stale-read', 1000, 5000), unconfirmedRead)).toBe('Stale read: n2 led without an entry');
+    const unsynced = mistake(2000, { explains: 'lost-write' });
+    const stale = missed('stale-read', 1000, 3000);
+    expect(headline(stale, unsynced)).toBe('n2 led without an entry');
+    expect(headline(stale, missed('lost-write', 4000, 5000, 'k2'), unsynced)).toBe('Lost write: n2 led without an entry');
   });
 });
 

@@ -29,7 +29,7 @@ describe('the test of the example', () => {
     expect([status, stdout]).toEqual([1, expect.stringContaining('1 failed | 1 passed')]);
     expect(stdout).toContain('✓ faults.spec.mjs');
     expect(stderr).toContain('Your service gave wrong answers');
-    expect(stderr).toMatch(/ report +\/.+\/store\/results\/.+\/report\.html\n.* run again +npx faultline run .*--bug local-reads/);
+    expect(stderr).toMatch(/ report +\/.+\/store\/results\/.+\/report\.html\n.* again +npx faultline run .*--bug local-reads/);
   });
 
   function runVitest(): ReturnType<typeof spawnSync> {

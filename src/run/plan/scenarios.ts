@@ -112,6 +112,17 @@ function canFailOver({ nodes, hasLeader, takesClients, runs }: ServicePlan, { sy
   return nodes.every((away) => serves(nodes.filter((node) => node !== away)));
 }
 
+/** Undefined if the user's module neither declares nor implies it. */
+export function durabilityOf(system: ResolvedSystem, { system: { from } }: Plan): boolean | undefined {
+  if (promisesDurability(system)) return true;
+  return from === undefined ? false : system.catalog.durable;
+}
+
+/** Whether the user's module is taken to be durable only because one of its checkers implies that. */
+export function isDurabilityAssumed(system: ResolvedSystem, { system: { from } }: Plan): boolean {
+  return from !== undefined && system.catalog.durable === undefined && promisesDurability(system);
+}
+
 function promisesDurability(system: ResolvedSystem): boolean {
   const known = checkersFor(system);
   const isImplied = checkerNames(system.catalog.checkers).some((name) => known.get(name)?.impliesDurability === true);
@@ -127,24 +138,32 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
   return plan.aims?.hasFailovers === true ? watchingFailovers(timed, entry, system, workload) : timed;
 }
 
-/**
- * The plan of a run with only these scenarios, as `--scenario` would make it, but with the system, load and allowed faults of that run.
- * Undefined if the run had no scenarios.
- */
-export function withOnlyTurns({ core, ...plan }: Plan, turns: readonly ScenarioTurn[], system: ResolvedSystem): Plan | undefined {
-  const last = turns.at(-1);
-  if (plan.aims === undefined || last === undefined) return undefined;
-  const { intervalMs: _intervalMs, ...aims } = plan.aims;
-  const { minOk: _minOk, ...limits } = plan.limits;
-  const alone: Plan = {
+/** The plan with this scenario instead of its faults. System, load and checks stay. Throws bad input for an unknown name. */
+export function withOnlyScenario(plan: PlanWithAims, name: string, system: ResolvedSystem): PlanWithAims {
+  const { turns: _turns, ...stored } = plan.aims;
+  const aims: AimsPlan = { ...stored, isChecked: true, only: { name, isRequired: true }, added: [] };
+  const safetyMs = neededTimeMs({ ...plan, aims }, system);
+  return {
     ...plan,
     faults: [],
-    aims: { ...aims, isChecked: true, only: { name: last.name, isRequired: true }, turns, added: [] },
-    limits: { ...limits, minOkDuringFaults: 0, maxIdleFaults: 1 },
+    aims: { ...aims, overtimeMs: Math.max(aims.overtimeMs, safetyMs) },
+    phases: { ...plan.phases, safetyMs },
+    limits: { ...plan.limits, minOkDuringFaults: 0, maxIdleFaults: 1 },
   };
-  const phases = { ...plan.phases, safetyMs: turns.length * neededTimeMs(alone, system) };
-  if (last.name === majorityServes.name) return { ...alone, phases, ...defined({ core }) };
-  return { ...alone, phases: { ...phases, coreMs: 0 } };
+}
+
+type PlanWithAims = Plan & { readonly aims: AimsPlan };
+
+/** The same for `shrink`: with these scenarios in a row, and a majority phase only if it is the last. Undefined if the run had none. */
+export function withOnlyTurns({ core, aims, ...plan }: Plan, turns: readonly ScenarioTurn[], system: ResolvedSystem): Plan | undefined {
+  const last = turns.at(-1);
+  if (aims === undefined || last === undefined) return undefined;
+  const { minOk: _minOk, ...limits } = plan.limits;
+  const alone = withOnlyScenario({ ...plan, aims, limits }, last.name, system);
+  const phases = { ...alone.phases, safetyMs: turns.length * alone.phases.safetyMs };
+  const inRow = { ...alone, aims: { ...alone.aims, turns }, phases };
+  if (last.name === majorityServes.name) return { ...inRow, ...defined({ core }) };
+  return { ...inRow, phases: { ...phases, coreMs: 0 } };
 }
 
 function neededTimeMs({ aims, phases, system: { config, services } }: Plan, system: ResolvedSystem): Ms {
