@@ -35,7 +35,7 @@ export {
 } from './plan/expand.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';
 export { scenarioNamesOf, scenariosOfAll } from './plan/scenario-names.ts';
-export { withOnlyScenario } from './plan/scenarios.ts';
+export { withOnlyScenario, withOnlyTurns } from './plan/scenarios.ts';
 export {
   builtInSystems,
   checkerNames,
@@ -56,5 +56,5 @@ export { withCurrentNextSteps } from './record/next-steps.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, scriptOf, stepsOf, toldStepsOf } from './record/write-report.ts';
 export { busyJobsOf, type JobLimit, jobLimitOf, spawnController, whyRepeatAlone } from './shared-machine.ts';
-export { type SimulatedRun, simulateRun } from './simulated-run.ts';
+export { type SimulatedRun, type SimulatedRunOptions, simulateRun } from './simulated-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';

@@ -51,6 +51,7 @@ async function shrink(
       },
       discard: (run) => expect(kept.delete(run)).toBe(true),
       timing: { roundMs: 100, failoverMs: [1000, 2000] },
+      withRoles: (plan) => plan,
       budgetMs,
       now: () => now,
       interrupted: () => runs >= interruptAfter,
@@ -97,6 +98,19 @@ describe('a search with repeated trials', () => {
   it('keeps the clients without which the failure is a matter of luck', async () => {
     const results = await Promise.all(seeds.map((seed) => shrink(seed, (plan) => needs(plan.load.concurrency < 5 ? 0.4 : 1, 'f3')(plan))));
     expect(results.map(({ plan }) => [ids(plan), plan.load.concurrency])).toEqual(seeds.map(() => [['f3'], 5]));
+  });
+
+  it('returns a smaller plan that it has given up if the larger one fails less often', async () => {
+    const runCounts = new Map<Plan, number>();
+    // Both pass the runs that accept a plan. Then the smallest misses twice, and each other one goes on missing.
+    const chanceOf = (plan: Plan): number => {
+      const count = (runCounts.get(plan) ?? 0) + 1;
+      runCounts.set(plan, count);
+      const hasMissed = count > 5 && (plan.load.concurrency > 1 || count <= 7);
+      return needs(hasMissed ? 0 : 1, 'f3')(plan);
+    };
+    const { plan, fails } = await shrink(1, chanceOf);
+    expect({ clients: plan.load.concurrency, fails }).toEqual({ clients: 1, fails: { count: 8, of: 10 } });
   });
 
   it('shrinks a rare failure too', async () => {

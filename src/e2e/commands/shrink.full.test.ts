@@ -24,7 +24,8 @@ it('shrinks a plan, describes the violation, and stores a run that can be shrunk
   // The budget is never reached, so the result does not depend on the speed of the machine.
   const text = await runCli(folder.path, 'shrink', writePlan('lost'), '--budget', '1h');
   expect(text).toMatchObject({ code: 0 });
-  expect(text.stdout).toMatch(/^\d nodes?, \d operations?, \d faults?: .+ acknowledged( write)?\b.*\.\n/);
+  expect(text.stdout).toMatch(/^\d nodes?, \d operations?, \d faults?: .+ not on its own disk yet\.\n/);
+  expect(text.stdout).toMatch(/^ {2}Then: .+ acknowledged( write)?\b/m);
   expect(text.stdout).toContain('npx faultline replay');
   const json = await runCli(folder.path, 'shrink', 'results/latest', '--reporter', 'json', '--budget', '1h');
   expect(json.code).toBe(0);
@@ -50,6 +51,19 @@ it('returns the smallest plan so far when it is interrupted', async () => {
   const { code, stdout } = await ended;
   expect(code).toBe(0);
   expect(JSON.parse(stdout)).toMatchObject({ after: { nodes: expect.any(Number) } });
+});
+
+it('shrinks a default run to a part of one scenario, tells its elections, and passes without the bug', async () => {
+  expect((await runCli(folder.path, 'run', '--bug', 'answer-by-index', '--world', 'simulated', '--seed', '11')).code).toBe(1);
+  const { code, stdout } = await runCli(folder.path, 'shrink', 'results/latest', '--budget', '1h');
+  expect(code).toBe(0);
+  expect(stdout.match(/^ {2}Scenario [a-z-]+: /gm)).toHaveLength(1);
+  expect(stdout.match(/ n\d becomes the leader of term \d+$/gm)?.length).toBeGreaterThan(1);
+  const plan: Plan = JSON.parse(readFileSync(join(folder.path, 'results', 'latest', 'plan.json'), 'utf8'));
+  expect(plan.faults.length).toBeLessThanOrEqual(3);
+  expect(plan.limits.maxIdleFaults).toBeUndefined();
+  writeFileSync(join(folder.path, 'fixed.json'), JSON.stringify({ ...plan, system: { ...plan.system, variants: {} } }));
+  expect((await runCli(folder.path, 'run', 'fixed.json')).code).toBe(0);
 });
 
 it('refuses a run that lacks its environment, has no violation, or does not exist', async () => {

@@ -12,6 +12,7 @@ import {
   type ResolvedSystem,
   readsStatus,
   type ScenarioSelection,
+  type ScenarioTurn,
   type ServicePlan,
   serviceOf,
   servicesOf,
@@ -20,6 +21,7 @@ import {
   whoServesWith,
 } from '../../core/index.ts';
 import { FAILOVER_NODES_MIN, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
+import { majorityServes } from '../../scenarios/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { canHaveRoles, clientCountFor } from '../clients/roles.ts';
 import { scenarioNamed } from './scenario-names.ts';
@@ -137,8 +139,9 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
 }
 
 /** The plan with this scenario instead of its faults. System, load and checks stay. Throws bad input for an unknown name. */
-export function withOnlyScenario(plan: Plan & { readonly aims: AimsPlan }, name: string, system: ResolvedSystem): Plan {
-  const aims: AimsPlan = { ...plan.aims, isChecked: true, only: { name, isRequired: true }, added: [] };
+export function withOnlyScenario(plan: PlanWithAims, name: string, system: ResolvedSystem): PlanWithAims {
+  const { turns: _turns, ...stored } = plan.aims;
+  const aims: AimsPlan = { ...stored, isChecked: true, only: { name, isRequired: true }, added: [] };
   const safetyMs = neededTimeMs({ ...plan, aims }, system);
   return {
     ...plan,
@@ -147,6 +150,20 @@ export function withOnlyScenario(plan: Plan & { readonly aims: AimsPlan }, name:
     phases: { ...plan.phases, safetyMs },
     limits: { ...plan.limits, minOkDuringFaults: 0, maxIdleFaults: 1 },
   };
+}
+
+type PlanWithAims = Plan & { readonly aims: AimsPlan };
+
+/** The same for `shrink`: with these scenarios in a row, and a majority phase only if it is the last. Undefined if the run had none. */
+export function withOnlyTurns({ core, aims, ...plan }: Plan, turns: readonly ScenarioTurn[], system: ResolvedSystem): Plan | undefined {
+  const last = turns.at(-1);
+  if (aims === undefined || last === undefined) return undefined;
+  const { minOk: _minOk, ...limits } = plan.limits;
+  const alone = withOnlyScenario({ ...plan, aims, limits }, last.name, system);
+  const phases = { ...alone.phases, safetyMs: turns.length * alone.phases.safetyMs };
+  const inRow = { ...alone, aims: { ...alone.aims, turns }, phases };
+  if (last.name === majorityServes.name) return { ...inRow, ...defined({ core }) };
+  return { ...inRow, phases: { ...phases, coreMs: 0 } };
 }
 
 function neededTimeMs({ aims, phases, system: { config, services } }: Plan, system: ResolvedSystem): Ms {

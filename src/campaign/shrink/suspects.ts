@@ -1,0 +1,100 @@
+/** Which scenarios of a failed run are tried without the others. The record only sets the order: a trial shows what the failure needs. */
+import {
+  type Finding,
+  faultStepOf,
+  type Ms,
+  type Plan,
+  type RunVerdict,
+  type ScenarioResult,
+  type ScenarioTurn,
+  type Span,
+} from '../../core/index.ts';
+import { findingsInOrder, leadingFinding } from '../../findings/index.ts';
+import { type FailureClass, findingsOf } from './failure-class.ts';
+
+/** One time that a scenario ran at one place. */
+interface Attempt extends Span {
+  readonly result: ScenarioResult;
+}
+
+/** What a failed run says about its scenarios. */
+export interface Evidence {
+  /** The first finding, and then the others that are like the failure. */
+  readonly findings: readonly Finding[];
+  readonly results: readonly ScenarioResult[];
+}
+
+/** The first mistake is dated more exactly than the harm that it did. */
+export function evidenceIn(verdict: Pick<RunVerdict, 'results' | 'scenarios'>, classes: readonly FailureClass[]): Evidence {
+  const { results, scenarios = [] } = verdict;
+  const first = leadingFinding(results)?.finding;
+  const alike = classes.flatMap((failure) => findingsOf(failure, results));
+  const inOrder = findingsInOrder(results).flatMap(({ finding }) => (alike.includes(finding) ? finding : []));
+  return { findings: [...new Set([first ?? [], inOrder].flat())], results: scenarios };
+}
+
+/**
+ * First the scenarios that the first finding names. Then, in turn, one that a later finding names, and one that ran near the first
+ * finding: a later finding may be the same bug in a scenario that suits it better, or only a consequence.
+ */
+export function suspectsOf({ findings: [first, ...later], results }: Evidence): ScenarioTurn[] {
+  if (first === undefined) return [];
+  const named = (finding: Finding): ScenarioTurn[] =>
+    bySuspicion(finding, results)
+      .filter(({ result }) => finding.scenarios?.some(({ name }) => name === result.scenario))
+      .map(turnOf);
+  const own = distinct(named(first));
+  const others = (turns: readonly ScenarioTurn[]): ScenarioTurn[] => distinct([...own, ...turns]).slice(own.length);
+  const ofLater = others(later.flatMap((finding) => named(finding).slice(0, 1)));
+  const near = others(bySuspicion(first, results).map(turnOf));
+  const inTurn = Array.from({ length: Math.max(ofLater.length, near.length) }, (_, i) => [ofLater[i] ?? [], near[i] ?? []].flat());
+  return distinct([...own, ...inTurn.flat()]);
+}
+
+/** The scenarios of the run in their order, until the one that is suspected most. Repeats in a row count once. */
+export function turnsUntil({ findings: [first], results }: Evidence): ScenarioTurn[] {
+  const [suspect] = first === undefined ? [] : bySuspicion(first, results);
+  if (suspect === undefined) return [];
+  const earlier = attemptsOf(results).filter(({ fromMs }) => fromMs < suspect.fromMs);
+  const turns = [...earlier, suspect].map(turnOf);
+  return turns.filter((turn, i) => !isSameTurn(turn, turns[i + 1]));
+}
+
+/** The scenarios of a run that injected the faults which are left in this plan. */
+export function scenariosBehind(plan: Plan, { faults, scenarios = [] }: Pick<RunVerdict, 'faults' | 'scenarios'>): ScenarioResult[] {
+  const left = faults.filter(({ id }) => faultStepOf(plan, id) !== undefined);
+  const hasInjected = ({ fromMs, toMs, result }: Attempt): boolean =>
+    left.some(({ scenario, beganAtMs = -1 }) => scenario === result.scenario && fromMs <= beganAtMs && beganAtMs <= toMs);
+  const attempts = attemptsOf(scenarios).filter((attempt) => plan.aims?.only !== undefined || hasInjected(attempt));
+  return [...new Set(attempts.map(({ result }) => result))];
+}
+
+function bySuspicion({ when, scenarios = [] }: Finding, results: readonly ScenarioResult[]): Attempt[] {
+  const attempts = attemptsOf(results);
+  const endMs = attempts.at(-1)?.toMs ?? 0;
+  const { fromMs, toMs } = when ?? { fromMs: endMs, toMs: endMs };
+  const rank = ({ result }: Attempt): number => {
+    const index = scenarios.findIndex(({ name }) => name === result.scenario);
+    if (index === -1) return scenarios.length;
+    // Several places can share an attempt, and the finding names only one of them.
+    return scenarios[index]?.place === result.place ? index : index + 0.5;
+  };
+  const distanceMs = (attempt: Attempt): Ms => Math.max(0, attempt.fromMs - fromMs, fromMs - attempt.toMs);
+  return attempts.filter((attempt) => attempt.fromMs <= toMs).sort((a, b) => rank(a) - rank(b) || distanceMs(a) - distanceMs(b));
+}
+
+function attemptsOf(results: readonly ScenarioResult[]): Attempt[] {
+  return results.flatMap((result) => result.spans.map((span) => ({ ...span, result }))).sort((a, b) => a.fromMs - b.fromMs);
+}
+
+function turnOf({ result: { scenario, placeName } }: Attempt): ScenarioTurn {
+  return placeName === undefined ? { name: scenario } : { name: scenario, place: placeName };
+}
+
+function distinct(turns: readonly ScenarioTurn[]): ScenarioTurn[] {
+  return turns.filter((turn, i) => turns.findIndex((other) => isSameTurn(turn, other)) === i);
+}
+
+function isSameTurn(a: ScenarioTurn, b: ScenarioTurn | undefined): boolean {
+  return a.name === b?.name && a.place === b.place;
+}
