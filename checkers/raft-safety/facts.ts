@@ -4,7 +4,7 @@ import { nameNodes, type RuleContext } from './rule.ts';
 import { raftRules } from './rule-names.ts';
 
 /** Where a fact comes from: a trace event, or a node and the occasion on which it was asked. */
-export type Source = TraceLocation | { readonly node: NodeId; readonly at: number; readonly occasion: string };
+export type Source = TraceLocation | { readonly node: NodeId; readonly at: number; readonly occasion: string; readonly isPoll?: true };
 
 export interface EntryFact {
   readonly index: number;
@@ -145,8 +145,16 @@ export class Facts {
   }
 
   #contradiction(sources: readonly Source[], violation: Omit<Violation, 'trace'>): void {
-    this.#ledger.violated({ isContradiction: true, ...violation, trace: sources.filter((source) => 'seq' in source) });
+    const trace = sources.filter((source) => 'seq' in source);
+    this.#ledger.violated({ isContradiction: true, ...violation, trace, ...dateOf(sources) });
   }
+}
+
+/** A contradiction between polls is dated by the last of them. Trace events have their own times, and a stored log has none. */
+export function dateOf(sources: readonly Source[]): Pick<Violation, 'when'> {
+  if (!sources.every((source) => 'isPoll' in source)) return {};
+  const atMs = Math.max(...sources.map(({ at }) => at));
+  return { when: { fromMs: atMs, toMs: atMs } };
 }
 
 /** `n1 (boot 2)`, `n1 (status at 3.2 s)`. */

@@ -379,6 +379,12 @@ describe('statuses', () => {
     expect(checkStatuses(later, 'kill').verdict).toBe('invalid');
   });
 
+  it('date a contradiction by the poll that shows it, and one between stored logs not at all', () => {
+    const [byPolls] = checkStatuses([...led, ...polls('b', 2, { leads: true, epoch: 4 }, 1, 700)]).findings;
+    const [byLogs] = checkStatuses([logOf('a', 1, 'x'), logOf('b', 2, 'x')]).findings;
+    expect([byPolls?.when, byLogs?.rule, byLogs?.when]).toEqual([{ fromMs: 700, toMs: 700 }, 'state-machine-safety', undefined]);
+  });
+
   it('compare the logs of stopped nodes', () => {
     expect(checkStatuses([logOf('a', 1, 'x'), logOf('b', 1, 'x')]).verdict).toBe('valid');
     expect(titles(checkStatuses([logOf('a', 1, 'x'), logOf('b', 2, 'x')]))).toEqual([

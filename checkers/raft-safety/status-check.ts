@@ -7,7 +7,7 @@ import {
   type Plan,
   possibleFaults,
 } from '../../src/core/index.ts';
-import { describe, Facts, type Source } from './facts.ts';
+import { dateOf, describe, Facts, type Source } from './facts.ts';
 import type { RuleContext } from './rule.ts';
 import type { RuleName } from './rule-names.ts';
 
@@ -94,7 +94,7 @@ export class StatusCheck {
 
   poll(poll: Poll): void {
     const { node, atMs, leads, epoch, state, progress } = poll;
-    const source = { node, at: atMs, occasion: `status at ${(atMs / 1000).toFixed(1)} s` };
+    const source = { node, at: atMs, occasion: `status at ${(atMs / 1000).toFixed(1)} s`, isPoll: true } as const;
     const known = this.#nodes.get(node);
     const last = known !== undefined && this.#isSameStart(known.last, poll) ? known.last : undefined;
     const polled = known ?? {
@@ -185,7 +185,7 @@ export class StatusCheck {
     if (areDisksSound && isStored && term > (polled.storedTerm?.value ?? 0)) polled.storedTerm = { value: term, source };
   }
 
-  #violated(rule: RuleName, title: string, message: string, { node }: Source): void {
-    this.#context.ledger.violated({ rule, title, message, node, trace: [], isContradiction: true });
+  #violated(rule: RuleName, title: string, message: string, source: Source): void {
+    this.#context.ledger.violated({ rule, title, message, node: source.node, trace: [], isContradiction: true, ...dateOf([source]) });
   }
 }

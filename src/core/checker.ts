@@ -137,7 +137,7 @@ export interface Finding {
   readonly events?: readonly number[];
   /** Trace events that contradict each other. `at` is the event's own time, where the checker gives it. */
   readonly trace?: readonly { readonly node: NodeId; readonly boot: number; readonly seq: number; readonly at?: number }[];
-  /** The time in which it happened, on the clock of the history. `run` sets this and the next two fields. */
+  /** The time in which it happened, on the clock of the history. `run` sets it unless the checker has, and the next two fields. */
   readonly when?: Span;
   /** The scenarios that ran in that time, the earliest first. */
   readonly scenarios?: readonly FindingScenario[];

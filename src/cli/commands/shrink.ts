@@ -72,8 +72,8 @@ async function shrink(run: string, flags: ShrinkFlags): Promise<number> {
     }),
   );
   if ('notReproduced' in result) return reportNotReproduced(result.notReproduced, reporters);
-  const { before, after, dir, digest, fails } = result.shrunk;
-  emitShown(reporters, { json: () => ({ before, after, dir, digest, fails }), text: () => describeShrunk(result.shrunk) });
+  const { before, after, dir, digest, fails, end } = result.shrunk;
+  emitShown(reporters, { json: () => ({ before, after, dir, digest, fails, end }), text: () => describeShrunk(result.shrunk) });
   return exitCodes.pass;
 }
 
