@@ -26,7 +26,7 @@ export function describeClientLoss({ results, ops }: Pick<RunVerdict, 'results' 
   const isOfNodes = ({ trace, events }: Finding): boolean => trace !== undefined && events === undefined;
   if (!isOfNodes(leading) || !found.every((finding) => stuck.includes(finding) || isOfNodes(finding))) return undefined;
   const answers = results['linearizability'];
-  if (answers === undefined) return 'Nothing, as far as the record shows.';
+  if (answers === undefined) return 'Clients lost nothing, as far as the record shows.';
   return answers.verdict === 'valid'
     ? 'No client noticed: all answers are consistent, and only internal rules of the nodes were broken.'
     : 'Whether a client noticed is not known: not all answers could be checked.';

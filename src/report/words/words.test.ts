@@ -123,7 +123,7 @@ describe('the effect of a violation on clients', () => {
     const valid = { verdict: 'valid', findings: [] } as const;
     const { ops } = verdict;
     expect(describeClientLoss({ ops, results: { 'raft-safety': broken, linearizability: valid } })).toMatch(/^No client noticed/);
-    expect(describeClientLoss({ ops, results: { 'raft-safety': broken } })).toMatch(/^Nothing, as far as the record shows/);
+    expect(describeClientLoss({ ops, results: { 'raft-safety': broken } })).toMatch(/^Clients lost nothing, as far as the record shows/);
     expect(describeClientLoss({ ops: { ok: 0, fail: 0, info: 0 }, results: { 'raft-safety': broken } })).toMatch(
       /^Nothing is lost: no client/,
     );
