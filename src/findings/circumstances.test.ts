@@ -110,6 +110,15 @@ describe('the scenario of a finding', () => {
     expect(nameScenarios(dated(finding, { history, scenarios, faults }))).toBe('second');
   });
 
+  it('is for nodes that do not converge the one in which the first stopped, and never one that injected nothing', () => {
+    const history = historyOf([8000, { process: 0, type: 'ok', f: 'put', value: 1 }], [9000, { process: 0, type: 'info', f: 'put' }]);
+    const record = { history, faults, scenarios: [...scenarios, ran('idle', 4000, 9000)] };
+    const statuses = polls([3200, 'n1', 'follower', 1, 70], [8900, 'n1', 'follower', 1, 70], [8900, 'n2', 'leader', 1, 500]);
+    const apart = { rule: 'no-convergence', message: '' };
+    expect(nameScenarios(dated(apart, { ...record, statuses }, 'liveness'))).toBe('third');
+    expect(nameScenarios(dated(apart, record, 'liveness'))).toBeUndefined();
+  });
+
   it('is for a hang the one from which the system did not recover', () => {
     const history = historyOf([1200, { process: 0, type: 'ok', f: 'put', value: 1 }], [9000, { process: 0, type: 'info', f: 'put' }]);
     const stuck = [ran('first', 1000, 2000), { ...ran('second', 2000, 3000), didNotRecover: true }];

@@ -25,6 +25,8 @@ interface DatedRecord {
   readonly history: readonly HistoryEvent[];
   /** Undefined if no node is known to lead. */
   readonly leaderAt: (atMs: Ms) => NodeId | undefined;
+  /** As in `StatusLog`. */
+  readonly fellBehindAtMs: () => Ms | undefined;
 }
 
 /** Undefined if the finding cites nothing that has a time. */
@@ -38,7 +40,7 @@ export function spanOf(finding: Finding, checker: string, record: DatedRecord): 
   if (atMs !== undefined) return { fromMs: atMs, toMs: atMs };
   const citedMs = (finding.events ?? []).flatMap((index) => timeOf(index, history) ?? []);
   if (citedMs.length > 0) return { fromMs: citedMs.reduce((a, b) => Math.min(a, b)), toMs: citedMs.reduce((a, b) => Math.max(a, b)) };
-  return checker === 'liveness' ? outageSpan(finding, history) : undefined;
+  return checker === 'liveness' ? outageSpan(finding, record) : undefined;
 }
 
 /** The time of the last trace event that the finding cites. The rule was not broken before it. */
@@ -75,8 +77,11 @@ function lastShownMs({ write, read, key, value }: MissedWrite, { history, leader
   return Math.max(write.toMs, last?.calledMs ?? 0);
 }
 
-/** A finding of the majority phase lasts as long as that phase. Any other outage lasts from the last success to the end of the run. */
-function outageSpan({ rule, node }: Finding, history: readonly HistoryEvent[]): Span {
+/**
+ * A finding of the majority phase lasts as long as that phase. Any other lasts until the end of the run, from the last success, or from
+ * the last progress of a node that did not converge.
+ */
+function outageSpan({ rule, node }: Finding, { history, fellBehindAtMs }: DatedRecord): Span {
   const endMs = (history.at(-1)?.time ?? 0) / 1e6;
   const phases = history.filter(({ f, process }) => f === 'phase' && process === 'nemesis');
   const startOf = (name: string): number => phases.findIndex(({ value }) => isJsonObject(value) && value['name'] === name);
@@ -90,7 +95,8 @@ function outageSpan({ rule, node }: Finding, history: readonly HistoryEvent[]): 
   const lastOk = history.findLast(
     (event) => isClientEvent(event) && event.index < loadEnd && event.type === 'ok' && (node === undefined || event.node === node),
   );
-  return { fromMs: (lastOk?.time ?? 0) / 1e6, toMs: endMs };
+  const behindMs = rule === 'no-convergence' ? fellBehindAtMs() : undefined;
+  return { fromMs: Math.min((lastOk?.time ?? 0) / 1e6, behindMs ?? Infinity), toMs: endMs };
 }
 
 /**
@@ -103,14 +109,15 @@ export function scenariosOf(
   results: readonly ScenarioResult[],
   faults: readonly FaultReport[],
 ): FindingScenario[] {
+  const hasInjected = (some: readonly FaultReport[], result: ScenarioResult, ran: Span): boolean =>
+    some.some(({ scenario, beganAtMs = -1 }) => scenario === result.scenario && overlap(ran, { fromMs: beganAtMs, toMs: beganAtMs }));
+  // A scenario that has injected nothing took no part.
   const attempts = results
     .flatMap((result) => result.spans.map((ran) => ({ result, ran })))
-    .filter(({ ran }) => overlap(ran, span))
+    .filter(({ result, ran }) => overlap(ran, span) && hasInjected(faults, result, ran))
     .sort((a, b) => a.ran.fromMs - b.ran.fromMs);
-  const active = suspectsOf(finding, span, faults);
-  const withFault = attempts.filter(({ result, ran }) =>
-    active.some(({ scenario, beganAtMs = 0 }) => scenario === result.scenario && overlap(ran, { fromMs: beganAtMs, toMs: beganAtMs })),
-  );
+  const suspects = suspectsOf(finding, span, faults);
+  const withFault = attempts.filter(({ result, ran }) => hasInjected(suspects, result, ran));
   const unrecovered = checker === 'liveness' ? results.filter(({ didNotRecover }) => didNotRecover === true) : [];
   const candidates = (withFault.length > 0 ? withFault : attempts.slice(-1)).map(({ result }) => result);
   const named = unrecovered.length > 0 ? unrecovered : candidates;

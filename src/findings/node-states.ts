@@ -69,6 +69,17 @@ export class StatusLog {
     return states.sort((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
   }
 
+  /** When the first node that ended behind the others had reached its last commit index. Undefined if none ended behind. */
+  fellBehindAtMs(): Ms | undefined {
+    const peaks = [...this.#byNode.values()].flatMap((statuses) => {
+      const reporting = statuses.filter(({ committed }) => committed !== undefined);
+      return reporting.length === 0 ? [] : reporting.reduce((peak, each) => ((each.committed ?? 0) > (peak.committed ?? 0) ? each : peak));
+    });
+    const highest = Math.max(...peaks.map(({ committed = 0 }) => committed));
+    const behind = peaks.filter(({ committed = 0 }) => committed < highest);
+    return behind.length === 0 ? undefined : Math.min(...behind.map(({ atMs }) => atMs));
+  }
+
   /** The time in which nodes have reported roles but none has led, up to `untilMs`. Undefined if it is short, or if none ever led. */
   withoutLeader(untilMs: Ms, faults: readonly FaultReport[]): LackOfLeader | undefined {
     const byNode = [...this.#byNode].map(([node, all]) => ({ node, statuses: all.filter(({ atMs }) => atMs <= untilMs) }));

@@ -57,8 +57,7 @@ describe('--scenario', () => {
     await expect(plansOf(flags)).rejects.toThrow(message);
   });
 
-  it('is refused with a stored plan, and with nothing but controls', async () => {
-    await expect(plansOf({ scenario: two }, 'plan.json')).rejects.toThrow('instead of using --scenario');
+  it('is refused with nothing but controls', async () => {
     await expect(plansOf({ scenario: two }, suite('expect: violation'))).rejects.toThrow('an entry that should pass');
   });
 

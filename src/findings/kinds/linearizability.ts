@@ -93,8 +93,8 @@ function describeAnomaly(kind: AnomalyKind, wrong: WrongAnswer, key: string | un
 /** Whether an acknowledged write is gone, as far as the record shows it, as a sentence with a blank at its end; empty if that is not the question. */
 export function describeLoss(finding: WithEvidence): string {
   const kind = anomalyKindOf(finding);
-  if (kind === 'stale-read') return 'Only this answer was old, the newer value was not lost. ';
-  return kind === 'missed-write' ? 'The record does not show whether the write was lost, or only this answer was old. ' : '';
+  if (kind === 'stale-read') return 'The newer value was not lost. ';
+  return kind === 'missed-write' ? 'This answer does not show whether the write was lost, or only the answer was old. ' : '';
 }
 
 /** Names the answer that no order explains. No node is named, because an earlier answer of another node may be the wrong one. */

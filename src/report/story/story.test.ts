@@ -122,3 +122,15 @@ it('the write and the answer are told with the leaders of their moments', () => 
   expect(write).toMatch(/acknowledged at 0\.101 s\. At that moment n1 was the leader of \w+ 3 with commit index 50\.$/);
   expect(answer).toMatch(/At that moment n2 was the leader of \w+ 4 with commit index 48\.$/);
 });
+
+it('a state from before the acknowledgement is told as that of the call', () => {
+  const states = [{ moment: 'write', atMs: 100, node: 'n1', nodes: [{ node: 'n1', role: 'leader', leads: true }] }] as const;
+  expect(missedWriteAfter('kill', { states })?.sentences[0]).toMatch(/At the call n1 was the leader\.$/);
+});
+
+it('does not deny a fault between a failed write and the answer that shows it', () => {
+  const evidence = { order: [], stuck: 5, anomaly: { kind: 'failed-write-seen', missed: null, wrote: { invoke: 1 }, witness: null } };
+  const told = missedWriteAfter('pause', { evidence })?.sentences.join(' ');
+  expect(told).toContain('reported as failed');
+  expect(told).not.toContain('No fault');
+});

@@ -109,9 +109,12 @@ function sentencesOf(run: Run, rows: FindingRows): string[] {
 }
 
 /** Begins with a blank. Empty if the nodes reported no roles. */
-function stateSentence({ data }: Run, { states }: FindingRows, moment: FindingState['moment']): string {
+function stateSentence(run: Run, { states, missed }: FindingRows, moment: FindingState['moment']): string {
   const state = states.find((each) => each.moment === moment);
-  return state === undefined ? '' : ` At that moment ${describeState(state, data.epochName)}.`;
+  if (state === undefined) return '';
+  // If the nodes were down when the acknowledgement arrived, the state is that of the call.
+  const isOfCall = moment === 'write' && missed !== undefined && state.atMs < (run.startMs(missed) + run.endMs(missed)) / 2;
+  return ` At ${isOfCall ? 'the call' : 'that moment'} ${describeState(state, run.data.epochName)}.`;
 }
 
 /** Findings of earlier releases have no states, but their runs show the role of the node that answered. */
@@ -128,10 +131,10 @@ function acknowledgedSentence(run: Run, write: number): string {
 /** Tells what shows that the write was lost, late or repeated. */
 function witnessSentences(run: Run, rows: FindingRows): string[] {
   const { kind, stuck, witness } = rows;
-  if (kind === 'missed-write') return ['The history does not show whether the write was lost or the answer was only out of date.'];
+  if (kind === 'missed-write') return ['These operations do not show whether the write was lost or the answer was only out of date.'];
   if (witness === undefined) return [];
   const seen = lower(describeOperation(run, witness));
-  if (kind === 'stale-read') return [`The write was not lost: ${seen}. Only the answer before was out of date.`];
+  if (kind === 'stale-read') return [`The write was not lost: ${seen}.`];
   if (kind === 'value-returned')
     return [
       `It had been seen already, before a newer write was called: ${seen}. Either its write took effect twice, or one of the two answers is wrong.`,
@@ -233,9 +236,9 @@ interface FindingRows {
   readonly states: readonly FindingState[];
 }
 
-/** From the acknowledgement of the missed write, or else from the call of the wrong answer, to that answer. */
-function affectedSpan(run: Run, { stuck, missed }: FindingRows): [fromMs: number, toMs: number] {
-  return [missed === undefined ? run.startMs(stuck) : Math.min(run.endMs(missed), run.startMs(stuck)), run.endMs(stuck)];
+/** From the acknowledgement of the missed write, or else from the first call of the story, to the wrong answer. */
+function affectedSpan(run: Run, { stuck, missed, wrote = stuck }: FindingRows): [fromMs: number, toMs: number] {
+  return [Math.min(missed === undefined ? run.startMs(wrote) : run.endMs(missed), run.startMs(stuck)), run.endMs(stuck)];
 }
 
 /** Limit for values and keys in a sentence. */
