@@ -33,7 +33,8 @@ function campaign(changes: Changes): Promise<SimCampaignResult> {
   });
 }
 
-const bare = ({ dir: _, ...run }: RunSummary) => run;
+/** Without the fields that name the run's folder. */
+const bare = ({ dir: _dir, nextSteps: _nextSteps, ...run }: RunSummary) => run;
 
 describe('a campaign in the simulation', () => {
   it('lists every seed in order with its digest, and has the same result with any number of jobs', async () => {

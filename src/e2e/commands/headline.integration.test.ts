@@ -14,6 +14,7 @@ function planUnder(fault: FaultStep): Plan {
   return {
     ...simulatedPlan,
     seed: 2,
+    checkers: ['linearizability'],
     system: { ...system, nodes: ['n1', 'n2', 'n3', 'n4', 'n5'], variants: { n5: 'stale-read' } },
     load: { ...load, concurrency: 10, ratePerSecond: 400 },
     faults: [fault],

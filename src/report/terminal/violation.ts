@@ -5,15 +5,17 @@ import {
   describeClientLoss,
   describeFinding,
   describeLoss,
+  describeViolation,
   describeWhen,
   findingsInOrder,
   leadAsFinding,
+  nameOfAnomaly,
   nameScenarios,
   type Outline,
   oneOfEachKind,
   outlineOf,
 } from '../../findings/index.ts';
-import { commandsOf, explainOutcome, failedNodeLines, oneLine, plural, readable, withoutHeadline } from '../words/index.ts';
+import { capitalize, commandsOf, explainOutcome, failedNodeLines, oneLine, plural, readable, withoutHeadline } from '../words/index.ts';
 import {
   adviceLines,
   colorsOf,
@@ -35,7 +37,7 @@ export function storyParts(verdict: RunVerdict, options: TerminalOptions): Part[
   if (outline === undefined) return [];
   const { first, harm } = outline;
   const repeats = kindsOf(outline)[0]?.repeats ?? 0;
-  const parts: Part[] = [whenBlock(first.finding), gap, ...explanationOf(first.finding, verdict, options)];
+  const parts: Part[] = [whenBlock(first.finding), gap, ...explanationOf(first.finding, verdict, options, nameBesideHeadline(outline))];
   parts.push(block('detail', repeats === 0 ? [] : [INDENT + describeRepetitions(repeats).trim()]));
   // The crash of a node is often only a consequence, and its log then matters less than the first finding.
   parts.push(block(first.checker === 'crashes' || first.checker === 'liveness' ? 'log' : 'detail', logLines(verdict)));
@@ -72,12 +74,19 @@ function whenBlock(finding: Pick<NonNullable<RunSummary['leading']>, 'when' | 's
   return block('when', labeled('when', [names === undefined ? time : `${time}, in the scenario ${names}`, ...descriptions]));
 }
 
-/** The numbered steps of a finding, or else its message. Then what the system says about it. */
-function explanationOf(finding: Finding, verdict: RunVerdict, options: TerminalOptions): Block[] {
+/** A headline that names the harm has no room for the name of the broken rule, so that begins the message. */
+function nameBesideHeadline(outline: Outline): string {
+  const { finding } = outline.first;
+  const name = describeViolation(outline) === describeFinding(finding) ? undefined : nameOfAnomaly(finding);
+  return name === undefined ? '' : `${readable(capitalize(name))}: `;
+}
+
+/** The numbered steps of a finding, or else its message after `prefix`. Then what the system says about it. */
+function explanationOf(finding: Finding, verdict: RunVerdict, options: TerminalOptions, prefix = ''): Block[] {
   const position = findingsInOrder(verdict.results).findIndex((each) => each.finding === finding);
   const steps = stepLines(options.stepsOf?.(verdict)[position]) ?? transactionLines(finding);
   return [
-    steps === undefined ? block('message', indented([messageOf(finding)])) : block('steps', indented(steps)),
+    steps === undefined ? block('message', indented([prefix + messageOf(finding)])) : block('steps', indented(steps)),
     block('message', indented([readable(finding.note ?? '')])),
   ];
 }
