@@ -8,7 +8,7 @@ const findingSchema = z.object({
   about: z.object({ isConsequence: z.boolean().optional() }).optional(),
   trace: z.array(z.object({ at: z.number().optional() })).default([]),
   cause: z.object({ faults: z.array(z.string()) }).optional(),
-  evidence: z.unknown(),
+  evidence: z.unknown().optional(),
 });
 const missedWriteSchema = z.object({
   operation: z.object({ toNs: z.number() }),
