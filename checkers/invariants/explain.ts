@@ -13,7 +13,7 @@ import {
 import type { ApplicationRecord, Call } from './application-record.ts';
 import { describeGrowth } from './partial-lists.ts';
 import type { Counted } from './queries.ts';
-import { describeSuspects, type Standstill } from './suspects.ts';
+import { findSuspects, type Standstill, type Suspicion } from './suspects.ts';
 
 /** A finding cites at most so many actions, and so many rows. */
 const CITED_MAX = 3;
@@ -46,7 +46,7 @@ export class Explainer {
     const { violation, assertion } = cited[0]?.completion?.detail ?? {};
     const conclusion =
       violation === undefined ? `An assertion failed before any fault had begun: ${assertion}` : `In the first: ${violation}`;
-    const operations = cited.map((call) => citation(call, this.#describe(call)));
+    const operations = cited.map((call) => citation(call, findSuspects(call, undefined, this.#record)));
     const evidence = {
       type: 'operations',
       kind: `answer ${action}`,
@@ -57,7 +57,7 @@ export class Explainer {
     return {
       rule: 'wrong-answer',
       title: `${calls.length} ${calls.length === 1 ? 'call' : 'calls'} of ${action} got a wrong answer`,
-      message: [...cited.map((call) => `${action} ${this.#describe(call)}.`), conclusion].join(' '),
+      message: [...operations.map(({ text }) => `${text}.`), conclusion].join(' '),
       events: cited.map(({ invocation }) => invocation.index),
       evidence,
     };
@@ -97,8 +97,9 @@ export class Explainer {
   #finding({ rule, name, title, calls, query, answer, rows, lost, standstill, growth = '' }: Violation): Finding {
     const cited = calls.slice(0, CITED_MAX);
     // Faults that only met a call on its way say nothing about a node that had stopped.
-    const describe = (call: Call): string => (standstill === undefined ? this.#describe(call, lost?.get(call)) : describeCall(call));
-    const operations = cited.map((call) => citation(call, describe(call)));
+    const suspicionOf = (call: Call): Suspicion | undefined =>
+      standstill === undefined ? findSuspects(call, lost?.get(call), this.#record) : undefined;
+    const operations = cited.map((call) => citation(call, suspicionOf(call)));
     const conclusion = [`The query of "${name}" on ${query.node} ${answer}.`, ...(standstill?.sentences ?? []), growth].join(' ').trimEnd();
     const evidence = {
       type: 'operations',
@@ -107,7 +108,7 @@ export class Explainer {
       operations,
       conclusion,
     } satisfies OperationsEvidence;
-    const message = [...cited.map((call) => `${call.invocation.f} ${describe(call)}.`), conclusion].join(' ');
+    const message = [...operations.map(({ text }) => `${text}.`), conclusion].join(' ');
     const events = [...cited.map(({ invocation }) => invocation.index), query.index];
     return {
       rule,
@@ -118,10 +119,6 @@ export class Explainer {
       ...standstill?.blame,
       evidence: operations.length === 0 ? { kind: evidence.kind, rows } : { ...evidence, rows },
     };
-  }
-
-  #describe(call: Call, lost?: Counted): string {
-    return `${describeCall(call)}${describeSuspects(call, lost, this.#record)}`;
   }
 }
 
@@ -141,7 +138,8 @@ function makersOf(row: Json, actions: readonly Call[]): Call[] {
   });
 }
 
-function citation({ invocation, completion }: Call, text: string): OperationsEvidence['operations'][number] {
+function citation(call: Call, suspicion: Suspicion | undefined): OperationsEvidence['operations'][number] {
+  const { invocation, completion } = call;
   const { index: invoke, process, f } = invocation;
   const node = completion?.node ?? invocation.node;
   return {
@@ -150,9 +148,10 @@ function citation({ invocation, completion }: Call, text: string): OperationsEvi
     process,
     f,
     outcome: completion?.type === 'ok' || completion?.type === 'fail' ? completion.type : 'info',
-    text: `${f} ${text}`,
+    text: `${f} ${describeCall(call)}${suspicion?.clause ?? ''}`,
     isWrong: true,
     ...(node && { node }),
+    ...(suspicion && { faults: suspicion.faults }),
   };
 }
 

@@ -58,6 +58,8 @@ describe('once', () => {
     const [finding] = check(once, fault('r1', 'db-1 -> api-1'), pay(1), pay(2, 'ok', ...during), query(['1'])).findings;
     expect(finding).toMatchObject({ rule: 'effect-missing', title: expect.stringContaining('"paid once" does not hold: 1 call of pay') });
     expect(finding?.message).toContain('pay (id 2) was acknowledged, during a reset between api-1 and db-1 (r2). The query');
+    const faults = { during: [{ id: 'r2', text: 'a reset between api-1 and db-1' }], later: [] };
+    expect(finding?.evidence?.['operations']).toMatchObject([{ faults }]);
   });
 
   it('calls no write lost while work is pending', () => {

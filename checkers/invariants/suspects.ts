@@ -1,9 +1,12 @@
 /** The faults that could have caused a finding. The record rarely proves which one did, so each place on the path gets its own. */
 import {
-  addTo,
+  type CitedFault,
+  type CitedFaults,
   type ClientEvent,
+  describeFaultsDuring,
   type Finding,
   type InvariantPlan,
+  listCitedFaults,
   type NodeId,
   nodesNeededBy,
   parseLink,
@@ -16,14 +19,18 @@ import {
 import type { ApplicationRecord, Call, Fault } from './application-record.ts';
 import { nodesOnPath } from './path.ts';
 
-/** Of similar faults, this many are named. */
+/** Of the faults at workers after a call, this many are named. */
 const NAMED_MAX = 4;
 /** How long a call's work is taken to go on after its answer, and a node to notice a fault. */
 const FOLLOWING_NS = 1e9;
 
-interface Suspect extends Fault {
-  /** `a kill of db-1` */
-  readonly text: string;
+type Suspect = Fault & CitedFault;
+
+/** The faults that could have affected a call. */
+export interface Suspicion {
+  /** The end of a sentence about the call, which names them. */
+  readonly clause: string;
+  readonly faults: CitedFaults;
 }
 
 interface Loss {
@@ -37,9 +44,8 @@ export interface Standstill {
   readonly sentences: readonly string[];
 }
 
-/** The end of a sentence about a call. Empty if no fault could have affected it. */
-export function describeSuspects({ invocation, completion }: Call, loss: Loss | undefined, record: ApplicationRecord): string {
-  if (loss?.shownBy !== undefined && loss.shownBy.node === loss.query.node) return describeDisappearance(loss.shownBy, record);
+export function findSuspects({ invocation, completion }: Call, loss: Loss | undefined, record: ApplicationRecord): Suspicion {
+  if (loss?.shownBy !== undefined && loss.shownBy.node === loss.query.node) return suspectsOfDisappearance(loss.shownBy, record);
   const asked = (completion?.detail?.steps ?? []).flatMap((step) => / at (\S+): [^:]*$/.exec(step)?.[1] ?? []);
   const path = nodesOnPath(record.plan, [completion?.node ?? invocation.node ?? '', ...asked, ...[loss?.query.node ?? []].flat()]);
   const onPath = suspectsAt(path, record);
@@ -53,10 +59,9 @@ export function describeSuspects({ invocation, completion }: Call, loss: Loss | 
     fault === restarts.find(({ kind, target }) => kind === fault.kind && target.includes(node));
   const later = restarts.filter((fault) => [...path].some((node) => isFirstAt(fault, node)));
   const ofWorkers = laterFaultsOfWorkers(onPath, endedAt, untilAt, record);
-  const before = [...new Set([...ofWorkers, ...later])]
-    .sort((a, b) => a.from - b.from)
-    .map(({ id, from, text }) => `, ${Math.round((from - endedAt) / 1e6)} ms before ${text} (${id})`);
-  return `${during.length === 0 ? '' : `, during ${listOf(during, 'and')}`}${before.join('')}`;
+  const following = [...new Set([...ofWorkers, ...later])].sort((a, b) => a.from - b.from);
+  const before = following.map(({ id, from, text }) => `, ${Math.round((from - endedAt) / 1e6)} ms before ${text} (${id})`);
+  return { clause: describeFaultsDuring(during) + before.join(''), faults: { during: cite(during), later: cite(following) } };
 }
 
 /** A worker takes a call up after its answer. These are the faults at workers and their links soon afterwards, or else the next one. */
@@ -68,12 +73,13 @@ function laterFaultsOfWorkers(onPath: readonly Suspect[], endedAt: number, until
 }
 
 /** An effect that a node has shown can only be lost where that node keeps its data. */
-function describeDisappearance({ node = '', time }: ClientEvent, record: ApplicationRecord): string {
+function suspectsOfDisappearance({ node = '', time }: ClientEvent, record: ApplicationRecord): Suspicion {
   const stores = withAllNeeded(record.plan.system, node);
   const since = withoutDelays(suspectsAt(stores, record).filter(({ to }) => to >= time));
   const restarts = since.filter(({ kind }) => restartsNodes(kind));
   const suspects = restarts.length > 0 ? restarts : since;
-  return `, and listed at ${seconds(time)}${suspects.length === 0 ? '' : `, before ${listOf(suspects, 'and')}`}`;
+  const before = suspects.length === 0 ? '' : `, before ${listCitedFaults(suspects, 'and')}`;
+  return { clause: `, and listed at ${seconds(time)}${before}`, faults: { during: [], later: cite(suspects) } };
 }
 
 /** Undefined unless a link fell silent after a fault. A node that no longer gets work is not blamed. */
@@ -94,7 +100,7 @@ export function findStandstill(invariant: InvariantPlan, record: ApplicationReco
   const faults = [...new Set(stops.flatMap(({ suspects }) => suspects.map(({ id }) => id)))];
   const sentences = stops.flatMap(({ node, targets, silentAt, suspects }) => [
     `${node} sent its last request to ${targets.join(' and ')} at ${seconds(silentAt)}.`,
-    `The cause may be ${listOf(suspects, 'or')}.`,
+    `The cause may be ${listCitedFaults(suspects, 'or')}.`,
   ]);
   return { blame: { node: first.node, cause: { clause, faults } }, sentences };
 }
@@ -122,15 +128,8 @@ function withoutDelays(suspects: readonly Suspect[]): Suspect[] {
   return others.length > 0 ? others : [...suspects];
 }
 
-/** The same fault at the same place is named once: `a kill of db-1 (f2, f3)`. */
-function listOf(suspects: readonly Suspect[], joint: 'and' | 'or'): string {
-  const idsByText = new Map<string, string[]>();
-  for (const { text, id } of suspects) addTo(idsByText, text, id);
-  const texts = [...idsByText].map(([text, ids]) => {
-    const more = ids.length > NAMED_MAX ? ` and ${ids.length - NAMED_MAX} more` : '';
-    return `${text} (${ids.slice(0, NAMED_MAX).join(', ')}${more})`;
-  });
-  return texts.join(` ${joint} `);
+function cite(suspects: readonly Suspect[]): CitedFault[] {
+  return suspects.map(({ id, text }) => ({ id, text }));
 }
 
 function seconds(time: number): string {

@@ -4,6 +4,7 @@
  */
 
 import type { AnomalyKind } from './checker.ts';
+import type { CitedFaults } from './cited-faults.ts';
 import type { ConsistencyLevel } from './consistency.ts';
 import type { Json } from './json.ts';
 import type { ClientEvent, NodeId } from './operation.ts';
@@ -103,6 +104,8 @@ export type CitedOperationView = Pick<TransactionView, 'invoke' | 'complete' | '
   readonly text: string;
   /** Its answer is the one that the others contradict. */
   readonly isWrong: boolean;
+  /** The faults that `text` names. Only calls of an application have them. */
+  readonly faults?: CitedFaults;
 };
 
 export type TransactionView = {

@@ -7,6 +7,7 @@ export type * from './about.ts';
 export * from './bug-table.ts';
 export * from './call-stories.ts';
 export * from './checker.ts';
+export * from './cited-faults.ts';
 export * from './collections.ts';
 export * from './consistency.ts';
 export * from './container.ts';

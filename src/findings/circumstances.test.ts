@@ -106,7 +106,11 @@ describe('the scenario of a finding', () => {
 
   it('is for an invariant that of the faults that its checker names', () => {
     const history = historyOf([1200, { process: 0, type: 'invoke', f: 'pay' }], [3900, { process: 1, type: 'ok', f: 'query' }]);
-    const finding = { rule: 'effect-missing', invariant: 'paid', message: 'pay ended 800 ms before a pause (f2000).', events: [1, 2] };
+    const cited = { during: [], later: [{ id: 'f2000', text: 'a pause of n1' }] };
+    const call = { invoke: 1, complete: null, process: 0, outcome: 'info', text: 'pay', faults: cited };
+    const evidence = { type: 'operations', kind: 'paid', conclusion: '', operations: [call] };
+    // The application's own data may look like the id of a fault.
+    const finding = { rule: 'effect-missing', invariant: 'paid', message: 'pay (seat f1000)', events: [1, 2], evidence };
     expect(nameScenarios(dated(finding, { history, scenarios, faults }))).toBe('second');
   });
 

@@ -16,7 +16,9 @@ import {
   type ScenarioResult,
   type Span,
 } from '../core/index.ts';
+import { readAs } from './kinds/kind.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
+import { citedFaultsOf, operations } from './kinds/operations.ts';
 import { type MissedWrite, missedWriteOf } from './missed-write.ts';
 
 const SCENARIOS_NAMED_MAX = 3;
@@ -136,8 +138,9 @@ function suspectsOf(finding: Finding, span: Span, faults: readonly FaultReport[]
     return beganAtMs !== undefined && overlap({ fromMs: beganAtMs, toMs: endedAtMs }, span);
   });
   if (finding.invariant === undefined) return active;
-  const words = new Set(finding.message.split(/[\s(),]+/));
-  const named = active.filter(({ id }) => words.has(id) && (finding.cause?.faults.includes(id) ?? true));
+  const ofCalls = (readAs(operations, finding)?.operations ?? []).flatMap((call) => citedFaultsOf(call) ?? []);
+  const ids = finding.cause?.faults ?? ofCalls.flatMap(({ during, later }) => [...during, ...later]).map(({ id }) => id);
+  const named = active.filter(({ id }) => ids.includes(id));
   return named.length > 0 ? named : active;
 }
 

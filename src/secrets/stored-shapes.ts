@@ -10,6 +10,7 @@ import {
   type CallStories,
   type CallStory,
   type CheckerResult,
+  type CitedFault,
   type ClientEvent,
   type CrashEvidence,
   type DependencyView,
@@ -245,11 +246,13 @@ const transactions: FieldsOf<TransactionsEvidence> = {
   areOperations: 'own',
 };
 
+const citedFault: FieldsOf<CitedFault> = { id: 'word', text: 'data' };
+
 const operations: FieldsOf<OperationsEvidence> = {
   type: 'own',
   kind: 'word',
   count: 'word',
-  operations: { ...cited, f: 'word', text: 'data', isWrong: 'own' },
+  operations: { ...cited, f: 'word', text: 'data', isWrong: 'own', faults: { during: citedFault, later: citedFault } },
   lacks: 'own',
   conclusion: 'data',
 };

@@ -2,6 +2,7 @@
 import {
   anomalyKinds,
   type CheckerResult,
+  type CitedFaults,
   type CitedOperationView,
   isJsonObject,
   type Json,
@@ -30,6 +31,12 @@ export function asTransactions({ kind, operations: cited, conclusion }: Operatio
     steps: [{ f, key: null, value: null, text, isCited: isWrong }],
   }));
   return { type: 'transactions', kind, commonName: '', transactions, edges: [], isCycle: false, conclusion, areOperations: true };
+}
+
+/** Undefined unless the field has our form: a user's checker may have given it another meaning. */
+export function citedFaultsOf({ faults }: CitedOperationView): CitedFaults | undefined {
+  const isList = (list: unknown): boolean => Array.isArray(list) && list.every(isJsonObject);
+  return isList(faults?.during) && isList(faults?.later) ? faults : undefined;
 }
 
 /** What a checker counted, as sentences: `summary` in its data. */
