@@ -25,7 +25,7 @@ import { searchScenarios } from './scenario-search.ts';
 import { type PlanSize, type SearchEnd, sizeOf } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
-import { describeRun, describeShrink, type Election, electionsIn } from './story.ts';
+import { describeRun, describeShrink, type Election, electionsIn, explainStored } from './story.ts';
 import { type Evidence, evidenceIn, scenariosBehind, suspectsOf, turnsUntil } from './suspects.ts';
 
 interface StoredFailure extends FailedRun {
@@ -119,7 +119,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   const after = sizeOfCandidate(best);
   const scenarios = scenariosBehind(plan, plan.aims === undefined ? first.verdict : verdict);
   const steps = describeRun({ plan, history, finding, scenarios, elections: electionsOf(best.run, plan, system) });
-  const story = describeShrink(after, steps, finding);
+  const story = describeShrink(after, steps, { finding, explanation: explainStored(finding, verdict) });
   return { shrunk: { before, after, dir, fails: best.fails, end, trials: trials.count, story, reproduce: reproduceCommand(dir, plan) } };
 }
 

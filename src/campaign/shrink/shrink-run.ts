@@ -50,7 +50,7 @@ import { type PlanSize, Search, type SearchEnd, type SearchOptions, sizeOf, size
 import { shrinkRealRun } from './shrink-real-run.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions, type ShrunkRun, shrunkName } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
-import { describeRun, describeShrink, describeSize, electionsIn } from './story.ts';
+import { describeRun, describeShrink, describeSize, electionsIn, explainStored } from './story.ts';
 import { evidenceIn, scenariosBehind } from './suspects.ts';
 
 /** If a checker needs longer than this for a trial's history, the plan is no simplification. */
@@ -219,11 +219,9 @@ async function keep(
   const after = finding === undefined ? before : sizeOf(first.plan, first.history, finding);
   const elections = electionsIn(observations, epochNameOf(expansion.system));
   const steps = finding === undefined ? [] : describeRun({ ...first, finding, elections, scenarios: scenariosBehind(first.plan, source) });
-  const { finding: leading = finding } = leadingFinding(first.verdict.results) ?? {};
-  const isAlike = leading?.rule === finding?.rule;
-  const story = leading === undefined ? '' : describeShrink(after, steps, leading, isAlike ? undefined : finding);
   const note = [...steps, `Shrunk from ${describeSize(before)}.`].join('\n');
-  const { dir, digest, reproduce, ...verdict } = (await simulate(expansion, { root, note })).verdict;
+  const { verdict } = await simulate(expansion, { root, note });
+  const { dir, digest, reproduce } = verdict;
   if (verdict.outcome === 'broken' || dir === undefined || digest === undefined)
     throw new FaultlineError(verdict.code ?? 'harness-failed', verdict.reason ?? 'the shrunk run was not written');
   if (finding === undefined || digest !== first.verdict.digest)
@@ -231,6 +229,9 @@ async function keep(
       'not-deterministic',
       `the shrunk plan was run twice, with ${finding === undefined ? 'another failure' : `the digests ${first.verdict.digest ?? 'none'} and ${digest}`}: the simulation has a defect, or a node uses more than its Env. See ${dir}`,
     );
+  const leading = leadingFinding(verdict.results)?.finding ?? finding;
+  const later = leading.rule === finding.rule ? undefined : finding;
+  const story = describeShrink(after, steps, { finding: leading, explanation: explainStored(leading, verdict), later });
   makePortable(dir);
   return { after, dir, digest, story, reproduce };
 }

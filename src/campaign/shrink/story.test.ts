@@ -49,14 +49,14 @@ it('the size of a trial that ended at its violation includes the rest of its scr
 });
 
 it('the description has operations, faults and the finding in order', () => {
-  expect(describeShrink(sizeOf(plan, history, aFinding), describeSteps(plan, history), aFinding).split('\n')).toEqual([
+  expect(describeShrink(sizeOf(plan, history, aFinding), describeSteps(plan, history), { finding: aFinding }).split('\n')).toEqual([
     '5 nodes, 4 operations, 3 faults: Not linearizable.',
     '    0.501 s  client 0 at n1, then n3: put x "a": ok after 2.5 ms',
     '    0.600 s  f1: partition of n1 | n2 n3 n4 n5 begins',
     '    0.601 s  client 0 at n1: put x "b": outcome unknown after 300 ms (timeout)',
     '    0.902 s  client 1 at n1: get x: ok after 1 ms, saw "\\u001bold"',
     '    0.905 s  client 0 at n1: put x "c": failed after 1 ms (no-leader)',
-    '    0.950 s  the core must serve without the others: n2 is cut off, n1 -> n3 is cut',
+    '    0.950 s  a majority must serve without the others: n2 is cut off, n1 -> n3 is cut',
     '    1.000 s  every fault ends, stopped nodes start again',
     '    1.101 s  client 0 at n1: get x: never answered',
     '  Found: Key "x" is not linearizable.',

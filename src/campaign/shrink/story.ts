@@ -19,12 +19,14 @@ import {
   type PhaseName,
   type Plan,
   pairOperations,
+  type RunVerdict,
   type ScenarioResult,
   type TakenNode,
   takenForGood,
 } from '../../core/index.ts';
-import { describeFinding } from '../../findings/index.ts';
-import { describeStruck, readable } from '../../report/index.ts';
+import { describeFinding, findingsInOrder } from '../../findings/index.ts';
+import { describeStruck, readable, stepLines } from '../../report/index.ts';
+import { stepsOf } from '../../run/index.ts';
 import { type PlanSize, phaseOf } from './search.ts';
 
 /** Limits the description of a run that could not be shrunk much. */
@@ -33,11 +35,28 @@ const VALUE_CHARS_MAX = 60;
 const FOLDED_MIN = 3;
 const SCENARIOS_DESCRIBED_MAX = 3;
 
-/** A failing run in a few lines: its size, its steps, and its first finding. `later`: the failure that was shrunk, if that is another one. */
-export function describeShrink(size: PlanSize, steps: readonly string[], finding: Finding, later: Finding = finding): string {
-  const lines = [`${describeSize(size)}: ${readable(describeFinding(finding))}.`, ...steps, `  Found: ${readable(finding.message)}`];
-  if (later !== finding) lines.push(`  Then: ${readable(describeFinding(later))}.`);
+/** What a shrunk run has found. */
+interface Found {
+  readonly finding: Finding;
+  /** The lines in which terminal and page explain it. Default: its message. */
+  readonly explanation?: readonly string[] | undefined;
+  /** The failure that was shrunk, if that is another finding. */
+  readonly later?: Finding | undefined;
+}
+
+/** A failing run in a few lines: its size, its steps, and its first finding. */
+export function describeShrink(size: PlanSize, steps: readonly string[], { finding, explanation, later }: Found): string {
+  const lines = [`${describeSize(size)}: ${readable(describeFinding(finding))}.`, ...steps];
+  if (explanation === undefined) lines.push(`  Found: ${readable(finding.message)}`);
+  else lines.push('  Found:', ...explanation.map((line) => `    ${line}`));
+  if (later !== undefined) lines.push(`  Then: ${readable(describeFinding(later))}.`);
   return lines.join('\n');
+}
+
+/** The numbered steps of one of the findings of a stored run. Undefined if it has none. */
+export function explainStored(finding: Finding, verdict: RunVerdict): string[] | undefined {
+  const position = findingsInOrder(verdict.results).findIndex((each) => each.finding === finding);
+  return stepLines(stepsOf(verdict)[position]);
 }
 
 export interface ToldRun extends Required<StoryContext> {
@@ -258,7 +277,7 @@ function describePhase(phase: PhaseName | undefined, { core }: Plan, { open, tak
   const cuts = (core?.cuts ?? []).map(({ from, to }) => `${from} -> ${to} is cut`);
   const away = [...stops, ...cuts];
   if (phase === 'core')
-    return away.length > 0 ? `the core must serve without the others: ${away.join(', ')}` : 'the majority phase: all nodes must serve';
+    return away.length > 0 ? `a majority must serve without the others: ${away.join(', ')}` : 'the majority phase: all nodes must serve';
   if (phase !== 'heal' || (open.size === 0 && away.length === 0)) return undefined;
   const stay = [...taken].map(([node, why]) => `${node} stays down: ${why}`);
   return `every fault ends, stopped nodes start again${stay.length === 0 ? '' : `, but ${stay.join(', and ')}`}`;
