@@ -156,6 +156,8 @@ export interface FindingScenario {
   readonly description?: string;
   /** Absent if the scenario concerns the whole cluster. */
   readonly place?: string;
+  /** In the last of a list that was cut: how many later scenarios also ran in that time. */
+  readonly laterCount?: number;
 }
 
 export interface FindingState {

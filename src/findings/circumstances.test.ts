@@ -104,6 +104,13 @@ describe('the scenario of a finding', () => {
     expect(scenarioOf(missed('lost-write', 2200, 3700))).toBe('second or third');
   });
 
+  it('may be a later one if there are too many to name', () => {
+    const loss = missed('lost-write', 1200, 4700);
+    expect(scenarioOf(loss)).toBe('first or second or third');
+    const longer = { scenarios: [...scenarios, ran('fourth', 4000, 5000)], faults: [...faults, fault('pause', 4000, 4500, 'fourth')] };
+    expect(nameScenarios(dated(loss, longer))).toBe('first or second or third (or a later one)');
+  });
+
   it('is for an invariant that of the faults that its checker names', () => {
     const history = historyOf([1200, { process: 0, type: 'invoke', f: 'pay' }], [3900, { process: 1, type: 'ok', f: 'query' }]);
     const cited = { during: [], later: [{ id: 'f2000', text: 'a pause of n1' }] };

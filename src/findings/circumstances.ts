@@ -110,5 +110,6 @@ export function describeWhen({ when }: Pick<Finding, 'when'>): string | undefine
 /** `stale-leader-returns`, `reset-storm at api -> db or slow-replies`. Undefined if no scenario ran at the time of the finding. */
 export function nameScenarios({ scenarios = [] }: Pick<Finding, 'scenarios'>): string | undefined {
   const names = scenarios.map(({ name, place }) => (place === undefined ? name : `${name} at ${place}`));
-  return names.length === 0 ? undefined : readable(names.join(' or '));
+  const later = scenarios.at(-1)?.laterCount === undefined ? '' : ' (or a later one)';
+  return names.length === 0 ? undefined : readable(names.join(' or ')) + later;
 }

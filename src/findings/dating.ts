@@ -123,10 +123,15 @@ export function scenariosOf(
   const unrecovered = checker === 'liveness' ? results.filter(({ didNotRecover }) => didNotRecover === true) : [];
   const candidates = (withFault.length > 0 ? withFault : attempts.slice(-1)).map(({ result }) => result);
   const named = unrecovered.length > 0 ? unrecovered : candidates;
-  return named
-    .filter(({ scenario }, i) => named.findIndex((other) => other.scenario === scenario) === i)
-    .slice(0, SCENARIOS_NAMED_MAX)
-    .map(({ scenario, description, place }) => ({ name: scenario, ...defined({ description, place }) }));
+  const distinct = named.filter(({ scenario }, i) => named.findIndex((other) => other.scenario === scenario) === i);
+  return withoutLatest(distinct.map(({ scenario, description, place }) => ({ name: scenario, ...defined({ description, place }) })));
+}
+
+/** A list that is cut says so, because the finding may have arisen in a scenario that it leaves out. */
+function withoutLatest(scenarios: FindingScenario[]): FindingScenario[] {
+  const [last, ...later] = scenarios.slice(SCENARIOS_NAMED_MAX - 1);
+  if (last === undefined || later.length === 0) return scenarios;
+  return [...scenarios.slice(0, SCENARIOS_NAMED_MAX - 1), { ...last, laterCount: later.length }];
 }
 
 /**

@@ -290,7 +290,7 @@ function evidence(value: Json): Shape {
 const advice: FieldsOf<Advice> = { cause: 'data', fix: 'data' };
 
 const span: FieldsOf<Span> = { fromMs: 'own', toMs: 'own' };
-const findingScenario: FieldsOf<FindingScenario> = { name: 'word', description: 'data', place: 'data' };
+const findingScenario: FieldsOf<FindingScenario> = { name: 'word', description: 'data', place: 'data', laterCount: 'own' };
 
 export const findingShape: Shape = {
   rule: 'word',

@@ -249,7 +249,7 @@ export function leaderCompleteness(context: RuleContext): Rule {
       trace: [location, leadership.location],
       evidence: sideBySide(
         [
-          [`${location.node} in term ${term}, up to that entry`, entry],
+          [`${location.node} in term ${term} (up to that entry)`, entry],
           [`${leadership.location.node} in term ${leadership.term}`, leadership.last],
         ],
         entry.index,
