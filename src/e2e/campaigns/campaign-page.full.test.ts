@@ -48,7 +48,7 @@ describe('the page of several runs', () => {
 
   it('begins with the worst finding, and links every run to its report', () => {
     const { headline, missing, runCount, controls, grids, counts, gate } = readPage(page);
-    expect(headline).toMatch(/ of k\d.*, in several-bad seed 7$/);
+    expect(headline).toBe('Stale read: n2 answered a read without asking the leader, in several-bad seed 7');
     expect([missing, runCount]).toEqual([[], 6]);
     expect(counts).toMatchObject({ violation: 1, expected: 1, pass: 4 });
     expect(controls).toMatchObject([{ entry: 'several-known', found: 1, state: 'met' }]);

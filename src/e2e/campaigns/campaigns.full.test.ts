@@ -163,7 +163,7 @@ describe('a campaign whose file was changed', () => {
     const green = (each: RunSummary) => ({ ...each, outcome: 'pass' as const, checkers: {} });
     const merged = await altered((record) => changed(record, record.summary.runs.map(green)));
     expect([merged.code, merged.summary.outcome]).toEqual([1, 'violation']);
-    expect(merged.summary.runs[0]?.headline).toMatch(/an old value|an acknowledged write/);
+    expect(merged.summary.runs[0]?.headline).toBe('Stale read: n2 answered a read without asking the leader');
     expect(merged.stderr).toContain('differ in outcome, checkers: one of them was changed');
     // A difference in the measurements is reported too, because limits of the gate depend on them.
     const faster = await altered((record) =>

@@ -30,7 +30,7 @@ it('shrinks a plan, describes the violation, and stores a run that can be shrunk
   const json = await runCli(folder.path, 'shrink', 'results/latest', '--reporter', 'json', '--budget', '1h');
   expect(json.code).toBe(0);
   const { before, after, dir, digest, ...others } = JSON.parse(json.stdout);
-  expect(others).toEqual({});
+  expect(others).toEqual({ end: 'minimal' });
   expect(before).toEqual(after);
   expect(after.operations).toBeLessThanOrEqual(8);
   expect(after.faults).toBeLessThanOrEqual(6);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type FaultStep, isClientEvent, type NodeId, type Plan } from '../../core/index.ts';
-import { leadingFinding } from '../../findings/index.ts';
+import { describeFinding, outlineOf } from '../../findings/index.ts';
 import { summarize } from '../record/verdict.ts';
 import { runPlan, simulatedPlan } from '../test-simulated.ts';
 
@@ -29,14 +29,20 @@ interface Headline {
   readonly struck: readonly string[];
 }
 
-/** The headline of the run, and the node that gave the wrong answer according to the history. */
+/**
+ * The headline of the wrong answer, and the node that gave it according to the history. The run's own headline must tell the mistake
+ * before that answer, which needs no fault.
+ */
 function headlineOf(plan: Plan): Headline {
   const { verdict, history } = runPlan(plan);
-  const finding = leadingFinding(verdict.results)?.finding;
+  const [buggy] = Object.keys(plan.system.variants);
+  expect(summarize(verdict).headline).toMatch(new RegExp(`(^|: )${buggy} answered a read without asking (the leader|whether it still led)$`));
+  const outline = outlineOf(verdict.results);
+  const finding = (outline?.harm ?? outline?.first)?.finding;
   const operation = finding?.evidence?.['operation'] as { readonly complete: number } | undefined;
   const event = history[operation?.complete ?? -1];
   return {
-    headline: summarize(verdict).headline ?? '',
+    headline: finding === undefined ? '' : describeFinding(finding),
     answeredBy: event !== undefined && isClientEvent(event) ? event.node : undefined,
     faults: finding?.cause?.faults ?? [],
     struck: verdict.faults[0]?.target ?? [],
