@@ -58,6 +58,10 @@ describe('of several power cuts', () => {
     const read = [call, { ...call, index: 1, time: 120e6, type: 'ok', value: 7 }] as const;
     const cuts = [cut('f1', 110, { lostBytes: 1 }), cut('f2', 130, { lostBytes: 1 })];
     expect([blamed(finding, cuts), blamed(finding, cuts, read)]).toEqual([['f1'], ['f2']]);
+
+    // Another node had missed the write before that read, which may thus have come from the memory of a node that has diverged.
+    const diverged = { ...finding, evidence: { anomaly: { ...anomaly, answer: operation('n2', 200) }, operation: operation('n3', 116) } };
+    expect(blamed(diverged, cuts, read)).toEqual(['f1']);
   });
 });
 
@@ -139,6 +143,16 @@ describe('an answer that misses a write', () => {
 });
 
 describe('a lost write', () => {
+  it('is not blamed on a restart that began after the loss of another key was proven', () => {
+    const plain = 'Lost write: key k1 lost a write that n2 had acknowledged';
+    const faults = [fault('kill', ['n2'], [180, 190]), { ...isolating('n3', [5, 50]), id: 'f0' }];
+    const afterOther = (kind: string) => {
+      const evidence = { anomaly: { kind, missed: operation('n3', 10) }, operation: operation('n4', 150) };
+      return headlines([missed('lost-write'), { rule: 'not-linearizable', message: 'Wrong.', key: 'k2', evidence }], faults)[0];
+    };
+    expect([afterOther('lost-write'), afterOther('stale-read')]).toEqual([plain, `${plain} before n2 was killed`]);
+  });
+
   it('is not blamed on a restart if a partition came first, which may have lost it', () => {
     const plain = 'Lost write: key k1 lost a write that n2 had acknowledged';
     const kill = { ...fault('kill', ['n2'], [180, 190]), id: 'f2' };

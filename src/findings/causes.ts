@@ -57,7 +57,7 @@ export class Causes {
   readonly #nodes: readonly NodeId[];
   /** In the order in which they began. */
   readonly #faults: readonly ActiveFault[];
-  /** When the nodes first damaged their data, according to their traces. */
+  /** When the nodes first damaged their data, according to their traces or to the answers that prove a loss. */
   readonly #damagedMs: Ms;
   /** The writes that were missed at nodes that no fault had affected. */
   readonly #missedWithoutFault: readonly MissedWrite[];
@@ -75,8 +75,9 @@ export class Causes {
       })
       .sort((a, b) => a.fromMs - b.fromMs);
     const damages = findings.filter(({ harm, about }) => harm !== undefined || about?.isConsequence === true);
-    this.#damagedMs = Math.min(...damages.map(({ when }) => when?.toMs ?? Infinity));
     const missed = findings.flatMap((finding) => missedWriteOf(finding, history) ?? []);
+    const lossesMs = missed.filter(({ isLost }) => isLost).map(({ read }) => read.toMs);
+    this.#damagedMs = Math.min(...damages.map(({ when }) => when?.toMs ?? Infinity), ...lossesMs);
     this.#missedWithoutFault = missed.filter((each) => each.isCertain && this.#isUnaffected(each));
   }
 

@@ -9,6 +9,7 @@ import {
   describeWhen,
   findingsInOrder,
   nameScenarios,
+  orderFindings,
   outlineOf,
   StatusLog,
   withCircumstances,
@@ -102,6 +103,11 @@ describe('the scenario of a finding', () => {
 
   it('is each one that may have lost the write', () => {
     expect(scenarioOf(missed('lost-write', 2200, 3700))).toBe('second or third');
+  });
+
+  it('decides between losses that may both have come first: the one with a single scenario leads', () => {
+    const losses = [missed('lost-write', 1100, 3700, 'vague'), missed('lost-write', 1200, 1900, 'exact')];
+    expect(outlineOf(orderFindings(resultsOf(losses, { scenarios, faults })))?.first.finding.key).toBe('exact');
   });
 
   it('may be a later one if there are too many to name', () => {

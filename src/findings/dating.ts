@@ -58,14 +58,15 @@ function timeOf(index: unknown, history: readonly HistoryEvent[]): Ms | undefine
 
 /**
  * The write still existed when it was acknowledged, and at the call of each later read that returned it. After a change of the leader,
- * only the new leader's answers show that: a follower may keep a value in memory whose entry it has removed from its log.
+ * only the new leader's answers show that: a follower may keep a value in memory whose entry it has removed from its log. Such a
+ * node may even become the leader, so no answer counts once another has been wrong.
  */
-function lastShownMs({ write, read, key, value }: MissedWrite, { history, leaderAt }: DatedRecord): Ms {
+function lastShownMs({ write, firstWrongMs, key, value }: MissedWrite, { history, leaderAt }: DatedRecord): Ms {
   const calledMs = new Map<number, Ms>();
   const shown: { readonly node: NodeId | undefined; readonly calledMs: Ms }[] = [];
   for (const event of value === undefined ? [] : history) {
     const atMs = event.time / 1e6;
-    if (atMs > read.fromMs) break;
+    if (atMs > firstWrongMs) break;
     if (!isClientEvent(event) || event.key !== key) continue;
     if (event.type === 'invoke') calledMs.set(event.process, atMs);
     const seen = event.type === 'ok' ? event.value : event.seen;

@@ -1,5 +1,5 @@
 /** An acknowledged write and the first answer that misses it, whichever checker has found them. */
-import type { CitedOperationView, Finding, HistoryEvent, Json, NodeId, Span } from '../core/index.ts';
+import type { CitedOperationView, Finding, HistoryEvent, Json, Ms, NodeId, Span } from '../core/index.ts';
 import { readAs } from './kinds/kind.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { operations } from './kinds/operations.ts';
@@ -19,6 +19,8 @@ export interface MissedWrite {
   readonly isCertain: boolean;
   readonly write: TimedCall;
   readonly read: TimedCall;
+  /** When the first wrong answer about the key was asked for. That is before `read` if some node has shown the write in between. */
+  readonly firstWrongMs: Ms;
   readonly key: string | undefined;
   /** What a read returns while the write is the latest. Absent for an element of a set or a list. */
   readonly value: Json | undefined;
@@ -42,6 +44,7 @@ function missedValueOf(finding: Finding): MissedWrite | undefined {
     isCertain: isLost || wrong.isOlder,
     write,
     read,
+    firstWrongMs: Math.min(read.fromMs, timedCall(wrong.stuck)?.fromMs ?? Infinity),
     key: finding.key,
     value: f === 'cas' && Array.isArray(input) ? input[1] : input,
   };
@@ -63,5 +66,5 @@ function missedElementOf(finding: Finding, history: readonly HistoryEvent[]): Mi
   const read = timed(cited.find(({ isWrong }) => isWrong));
   if (lacks === undefined || write === undefined || read === undefined) return undefined;
   const isLost = lacks === 'everywhere';
-  return { isLost, mayBeLost: isLost, isCertain: true, write, read, key: finding.key, value: undefined };
+  return { isLost, mayBeLost: isLost, isCertain: true, write, read, firstWrongMs: read.fromMs, key: finding.key, value: undefined };
 }

@@ -121,10 +121,15 @@ export function orderFindings(results: Results): Results {
   return Object.fromEntries(
     Object.entries(results).map(([name, result]) => {
       if (result.findings.length < 2) return [name, result];
-      const compare = result.findings.every(isTimed) ? byTime : (a: Finding, b: Finding) => rankOf(a) - rankOf(b);
+      const compare = result.findings.every(isTimed) ? byTime : byClarity;
       return [name, { ...result, findings: result.findings.toSorted(compare) }];
     }),
   );
+}
+
+/** Of equally clear findings, the one with the fewest possible scenarios tells best where to look. */
+function byClarity(a: Finding, b: Finding): number {
+  return rankOf(a) - rankOf(b) || (a.scenarios?.length ?? 1) - (b.scenarios?.length ?? 1);
 }
 
 function rankOf(finding: Finding): number {

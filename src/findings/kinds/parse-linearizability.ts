@@ -11,6 +11,7 @@ export interface WrongAnswer {
   readonly events: Readonly<Record<'stuck' | 'answer' | 'missed' | 'wrote' | 'witness', number | undefined>>;
   /** The events of the further operations that the proof needs; undefined if it needs some that are not known. */
   readonly further: readonly number[] | undefined;
+  readonly stuck: Call | undefined;
   readonly answer: Call | undefined;
   readonly missed: Call | undefined;
   readonly wrote: Call | undefined;
@@ -78,6 +79,7 @@ export function parseWrongAnswer(fields: JsonObject, rule: string | undefined): 
       witness: eventOf(witness),
     },
     further: further === null ? undefined : eventsOf(further),
+    stuck: callOf(operation),
     answer: callOf(answer ?? operation),
     missed: callOf(missed),
     wrote: callOf(wrote),

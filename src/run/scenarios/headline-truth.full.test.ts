@@ -36,7 +36,9 @@ interface Headline {
 function headlineOf(plan: Plan): Headline {
   const { verdict, history } = runPlan(plan);
   const [buggy] = Object.keys(plan.system.variants);
-  expect(summarize(verdict).headline).toMatch(new RegExp(`(^|: )${buggy} answered a read without asking (the leader|whether it still led)$`));
+  expect(summarize(verdict).headline).toMatch(
+    new RegExp(`(^|: )${buggy} answered a read without asking (the leader|whether it still led)$`),
+  );
   const outline = outlineOf(verdict.results);
   const finding = (outline?.harm ?? outline?.first)?.finding;
   const operation = finding?.evidence?.['operation'] as { readonly complete: number } | undefined;
