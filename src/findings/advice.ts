@@ -43,7 +43,8 @@ function fittingAdvice(finding: Finding, faults: readonly FaultReport[]): Advice
   if (write?.moment !== 'write' || answer === undefined) return undefined;
 
   const reader = answer.nodes.find(({ node }) => node === answer.node);
-  const writer = latestLeader(write.nodes);
+  // A follower has passed the write on, but a leader acknowledges it itself, even one that has been replaced.
+  const writer = write.nodes.find(({ node, leads }) => leads && node === write.node) ?? latestLeader(write.nodes);
   if (reader?.leads !== true || writer === undefined) return undefined;
   if (reader.node === writer.node && reader.epoch === writer.epoch) return kind === 'stale-read' ? readBeforeApplied : undefined;
   if (reader.epoch === undefined || writer.epoch === undefined) return undefined;

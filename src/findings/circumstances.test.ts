@@ -193,6 +193,17 @@ describe('the states of the nodes', () => {
     ]);
   });
 
+  it('call neither of two leaders the earlier one unless their epochs show it', () => {
+    const statuses = new StatusLog();
+    for (const node of ['n1', 'n2']) statuses.add({ node, atMs: 900, role: 'primary', leads: true });
+    expect(told(statuses)?.[0]).toBe('n1 considered itself the primary, and n2 considered itself the primary');
+  });
+
+  it('give no advice that takes the write of a replaced leader for one of its successor', () => {
+    const statuses = polls([900, 'n1', 'leader', 1], [900, 'n2', 'leader', 2]);
+    expect(adviceFor(dated(missed('stale-read', 1000, 2000), { statuses }))?.cause).toMatch(/^A new leader answered before/);
+  });
+
   it('leave out a node that has been killed since its report', () => {
     const statuses = polls([990, 'n1', 'leader', 3, 50], [1990, 'n2', 'follower', 3, 48]);
     expect(told(statuses, [fault('kill', 1500, 3000, 'any', ['n1'])])?.[1]).toBe(

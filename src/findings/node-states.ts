@@ -118,12 +118,10 @@ function statusNear(statuses: readonly Status[], atMs: Ms, stopsMs: readonly Ms[
   return after.atMs - atMs < atMs - before.atMs ? after : before;
 }
 
-/** Of the nodes that consider themselves the leader, the one with the highest epoch. */
+/** Of the nodes that consider themselves the leader, the one with the highest epoch. Undefined if the epochs do not single one out. */
 export function latestLeader(nodes: readonly NodeState[]): NodeState | undefined {
-  return nodes
-    .filter(({ leads }) => leads)
-    .sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0))
-    .at(-1);
+  const [latest, rival] = nodes.filter(({ leads }) => leads).sort((a, b) => (b.epoch ?? 0) - (a.epoch ?? 0));
+  return rival !== undefined && rival.epoch === latest?.epoch ? undefined : latest;
 }
 
 /**
@@ -133,16 +131,18 @@ export function latestLeader(nodes: readonly NodeState[]): NodeState | undefined
 export function describeState({ node: involved, nodes, committedAtCall }: FindingState, epochName: string): string {
   const leaders = nodes.filter(({ leads }) => leads).sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0));
   const follower = nodes.filter(({ node, leads }) => node === involved && !leads);
-  const latest = leaders.at(-1);
-  const clauses = [...follower, ...leaders].map((state) => describeNode(state, state.leads && state !== latest, epochName));
-  if (latest === undefined) clauses.push('no node reported that it led');
+  const latest = latestLeader(nodes);
+  const clauses = [...follower, ...leaders].map((state) => describeNode(state, latest, epochName));
+  if (leaders.length === 0) clauses.push('no node reported that it led');
   const atCall = committedAtCall === undefined ? '' : `; at the call, the commit index of ${involved} had been ${committedAtCall}`;
   return readable(`${clauses.join(', and ')}${atCall}`);
 }
 
-function describeNode({ node, role, leads, epoch, committed, polledAfterMs }: NodeState, isReplaced: boolean, epochName: string): string {
+function describeNode(state: NodeState, latest: NodeState | undefined, epochName: string): string {
+  const { node, role, leads, epoch, committed, polledAfterMs } = state;
   const ofEpoch = (word: string): string => (epoch === undefined ? '' : ` ${word} ${epochName} ${epoch}`);
-  const verb = isReplaced ? 'still considered itself' : 'was';
+  const claim = latest === undefined ? 'considered itself' : 'still considered itself';
+  const verb = state === latest ? 'was' : claim;
   const position = leads ? `${verb} the ${role}${ofEpoch('of')}` : `was a ${role}${ofEpoch('in')}`;
   const index = committed === undefined ? '' : ` with commit index ${committed}`;
   return `${node} ${position}${index}${describePoll(polledAfterMs)}`;
