@@ -45,7 +45,7 @@ const shares: Readonly<Record<BlockKind, Share>> = {
   message: { first: 3, most: 14, ofEachLine: 6 },
   steps: { first: 13, most: 24, ofEachLine: 4 },
   log: { first: 14, most: 20, ofEachLine: 3 },
-  advice: { first: 4, most: 6, ofEachLine: 3 },
+  advice: { first: 4, most: 10, ofEachLine: 7 },
   otherKinds: { first: 2, most: 6, ofEachLine: 2 },
   count: { first: 2, most: 2 },
   limits: { first: 6, most: 12, ofEachLine: 3 },
