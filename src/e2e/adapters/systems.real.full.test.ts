@@ -41,10 +41,12 @@ describe.skipIf(!programs.redis)('Redis with Sentinel, an unmodified program', (
   const suite = { system: 'redis', workload: 'register', rate: 100 };
 
   it('loses acknowledged writes if its primary is cut off and replaced', async () => {
-    const result = await runBuilt(folder.path, 'run', '--system', 'redis', '--plan', 'failover', '--seed', '1', '--results', 'cut');
+    const failover = ['--system', 'redis', '--plan', 'failover', '--seed', '1'];
+    const result = await runBuilt(folder.path, 'run', ...failover, '--results', 'cut', '--verbose');
+    // While there are two primaries, a stale read may come first and get the headline.
     expect(result, result.stdout + result.stderr).toMatchObject({
       code: 1,
-      stdout: expect.stringMatching(/VIOLATION .* lost a write that n\d had acknowledged/),
+      stdout: expect.stringMatching(/Lost write: key \w+ lost a write that n\d had acknowledged/),
     });
   });
 

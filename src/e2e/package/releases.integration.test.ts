@@ -121,7 +121,7 @@ describe.each(releases)('release %s', (release) => {
   it('stored a violation that shrinks', async () => {
     const { code, stdout } = await cli('shrink', runOf('bug-stale-read-shrunk'));
     expect(code).toBe(0);
-    expect(stdout).toMatch(/not linearizable.*nothing else can be removed/s);
+    expect(stdout).toMatch(/saw neither that write nor one that replaced it.*nothing else can be removed/s);
   });
 
   it('stored runs that are served', async () => {

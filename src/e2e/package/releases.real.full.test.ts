@@ -98,7 +98,9 @@ describe('what c8378ab4 added', () => {
   it('the violation in a failover shrinks', async () => {
     const { code, stdout } = await built('shrink', runOf('failover'));
     expect(code).toBe(0);
-    expect(stdout).toMatch(/ [12] faults?: .*not linearizable.*nothing else can be removed/s);
+    expect(stdout).toMatch(
+      / [12] faults?: Leader completeness violated.*Then: .*missed an acknowledged write.*nothing else can be removed/s,
+    );
   });
 
   it('the plan of the failovers runs again on real processes', async () => {
