@@ -134,3 +134,29 @@ it('does not deny a fault between a failed write and the answer that shows it', 
   expect(told).toContain('reported as failed');
   expect(told).not.toContain('No fault');
 });
+
+it.each([
+  ['before the write was called', 90, true],
+  ['while the write was open', 150, false],
+])('says that no fault was active only if that holds for the whole call: the last one ended %s', (_, endedMs, isSaid) => {
+  const nemesis = { process: 'nemesis', type: 'info' };
+  const put = { process: 0, f: 'put', key: 'k', value: 'new', node: 'n1' };
+  const get = { process: 1, f: 'get', key: 'k', value: null, node: 'n2' };
+  const history = [
+    { ms: 0, ...nemesis, f: 'phase', value: { name: 'safety' } },
+    { ms: 50, ...nemesis, f: 'fault-begin', value: { id: 'f', kind: 'pause', target: ['n1'] } },
+    { ms: endedMs, ...nemesis, f: 'fault-end', value: { id: 'f', state: 'in-force', effect: null } },
+    { ms: 100, ...put, type: 'invoke' },
+    { ms: 200, ...put, type: 'ok' },
+    { ms: 300, ...get, type: 'invoke' },
+    { ms: 301, ...get, type: 'ok' },
+  ]
+    .sort((a, b) => a.ms - b.ms)
+    .map(({ ms, ...fields }, index) => ({ index, time: ms * 1e6, ...fields }) as HistoryEvent);
+  const plan = { ...base.plan, faults: [{ id: 'f', kind: 'pause', target: ['n1'], when: { atMs: 50 } } as const] };
+  const data = collectReport({ ...base, plan, verdict: { ...base.verdict, faults: [] }, history, trace: [], monotonicStartMs: 0 });
+  const missed = { invoke: history.findIndex(({ f }) => f === 'put') };
+  const evidence = { order: [], stuck: 5, anomaly: { kind: 'missed-write', missed, wrote: null, witness: null } };
+  const story = storyOf(openRun(data), { rule: 'not-linearizable', message: 'Wrong.', events: [5, 6], evidence });
+  expect(story?.sentences.includes('No fault was active in that time.')).toBe(isSaid);
+});

@@ -236,9 +236,9 @@ interface FindingRows {
   readonly states: readonly FindingState[];
 }
 
-/** From the acknowledgement of the missed write, or else from the first call of the story, to the wrong answer. */
+/** From the call of the missed write, or else from the first call of the story, to the wrong answer. */
 function affectedSpan(run: Run, { stuck, missed, wrote = stuck }: FindingRows): [fromMs: number, toMs: number] {
-  return [Math.min(missed === undefined ? run.startMs(wrote) : run.endMs(missed), run.startMs(stuck)), run.endMs(stuck)];
+  return [Math.min(run.startMs(missed ?? wrote), run.startMs(stuck)), run.endMs(stuck)];
 }
 
 /** Limit for values and keys in a sentence. */
