@@ -24,7 +24,9 @@ export * from './fault.ts';
 export {
   type FaultField,
   type FaultGoal,
+  type FaultPurpose,
   type FaultRequest,
+  faultPurposes,
   isClient,
   type LastingDiskRule,
   type LeaderRequest,

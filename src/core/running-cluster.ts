@@ -34,9 +34,14 @@ export interface RunningCluster {
 export interface ControlledCluster extends RunningCluster {
   /** The nodes that the fault's `target` stands for. */
   readonly targets: readonly NodeId[];
+  /** The node that has last reported to lead, unless it has ended since. */
+  leader(): NodeId | undefined;
   kill(node: NodeId): Promise<void>;
   pause(node: NodeId): Promise<void>;
-  /** Kills the node and deletes its data. `setUp` runs again before its next start. */
+  /**
+   * Kills the node and deletes its data. `setUp` runs again before its next start. In a fault with the purpose `membership`, it rejects with
+   * the status 409 unless all other nodes report `voters` without this one.
+   */
   rebuild(node: NodeId): Promise<void>;
   /** Undoes `kill` and `pause`. The node stays down or paused while another fault holds it so. */
   start(node: NodeId): Promise<void>;

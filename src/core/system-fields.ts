@@ -248,6 +248,8 @@ export interface ServiceObservation {
    * only a line that reports a memory error counts.
    */
   readonly logPatterns?: readonly RegExp[];
+  /** A line that some node logs when a follower has caught up by a snapshot. On real processes, it can stand in for `installedSnapshots` of a status. */
+  readonly snapshotPattern?: RegExp;
   /** Describes the message in one frame to rules and triggers; a `protocol` provides it. */
   describeFrame(payload: Uint8Array): SentFrame | undefined;
   /** The types of its messages, as `describeFrame` names them. The faults of `faultline sim` can then affect single types, so that votes or answers come late. */

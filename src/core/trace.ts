@@ -39,6 +39,15 @@ export interface Observation {
    * a node that has exited.
    */
   readonly halted?: boolean;
+  /** The nodes that vote, as this node knows them. While two configurations are in effect: those of both. */
+  readonly voters?: readonly NodeId[];
+  /** False if the node stores none of the tested data, so that scenarios aim at others. */
+  readonly hasReplica?: boolean;
+  /**
+   * How many snapshots it has installed that other nodes have sent. In a status: so far, or since its process has started. In a trace
+   * event: with this event.
+   */
+  readonly installedSnapshots?: number;
   /** For a process with replicas of several groups: the status of each replica, by the name of its group. */
   readonly groups?: Readonly<Record<string, Omit<Observation, 'groups'>>>;
 }

@@ -24,6 +24,7 @@ export interface ClusterFaultContext {
   readonly links: Links;
   readonly keeper: NodeKeeper;
   readonly config: RunningCluster['config'];
+  leader(): NodeId | undefined;
   failed(error: Error): void;
 }
 
@@ -52,7 +53,7 @@ export function createClusterFault(
   { id, kind, order, targets, timeoutMs }: ClusterFaultStep,
   begin: ClusterControl,
   end: ClusterControl | undefined,
-  { cluster, nodes, links, keeper, config, failed }: ClusterFaultContext,
+  { cluster, nodes, links, keeper, config, leader, failed }: ClusterFaultContext,
 ): ActiveFault {
   const name = `fault ${id} (${kind})`;
   /** What the fault has done, in order: `kill n1`. */
@@ -112,6 +113,7 @@ export function createClusterFault(
     return {
       ...running,
       targets,
+      leader: () => leader(),
       kill: (node) => strike('kill', node, (hold, struck) => keeper.kill(hold, [node], struck)),
       pause: (node) => strike('pause', node, (hold, struck) => keeper.pause(hold, [node], struck)),
       rebuild: (node) => strike('rebuild', node, (hold, struck) => keeper.kill(hold, [node], struck, erase)),

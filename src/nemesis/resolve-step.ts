@@ -33,6 +33,7 @@ import { readReference, resolveEnd, resolveReference, resolveTarget, type Target
 
 export interface ResolveContext extends TargetContext, ServiceFaultContext, ClusterFaultContext {
   readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'identifyProgram' | 'poweredWith'>;
+  leader(service?: string): NodeId | undefined;
   readonly clocks: ClockSkews;
   readonly disks: Disks;
   readonly loadGate: LoadGate;

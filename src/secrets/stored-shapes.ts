@@ -159,6 +159,9 @@ const status: FieldsOf<Omit<Observation, 'groups'>> = {
   state: { index: 'word', hash: 'data' },
   atomic: 'own',
   halted: 'own',
+  voters: 'word',
+  hasReplica: 'own',
+  installedSnapshots: 'word',
 };
 
 export const observationShape: Shape = {

@@ -67,6 +67,9 @@ export const observation: Schema = z.optional(
       state: z.object({ index: aNumber, hash: aString }, '{ index, hash }'),
       atomic: trueOrFalse,
       halted: trueOrFalse,
+      voters: z.array(aString, 'a list of the names of nodes'),
+      hasReplica: trueOrFalse,
+      installedSnapshots: aNumber,
       groups: z.record(
         z.string(),
         z.lazy(() => observation),

@@ -225,12 +225,10 @@ export const fieldGroups: Table = {
     epochName: { schema: that('a word like "term"', is.isName) },
     sometimes: { schema: listOf('a list of names of 1 to 200 characters', isAssertionName) },
     logPatterns: {
-      schema: listOf(
-        'a list of regular expressions like /PANIC:/, none of which matches an empty line',
-        (pattern) => types.isRegExp(pattern) && ''.search(pattern) < 0,
-      ),
+      schema: listOf('a list of regular expressions like /PANIC:/, none of which matches an empty line', isLinePattern),
       ...yaml('patterns', 'Regular expressions for lines of its log that are violations'),
     },
+    snapshotPattern: { schema: that('a regular expression like /applied snapshot/, which matches no empty line', isLinePattern) },
     describeFrame: {
       ...returning(
         that('a value, not a promise', (value) => !isThenable(value)),
@@ -302,3 +300,7 @@ export const fields: ReadonlyMap<string, Field & { readonly scope: Scope }> = ne
     Object.entries<Field>(fieldGroups[group]).map(([name, field]) => [name, { scope: scopeOfGroup[group], ...field }] as const),
   ),
 );
+
+function isLinePattern(pattern: unknown): boolean {
+  return types.isRegExp(pattern) && ''.search(pattern) < 0;
+}

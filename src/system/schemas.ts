@@ -1,7 +1,15 @@
 /** The schemas of the parts of a system's description. A problem is a sentence with the path, the expected value and the actual one. */
 import { types } from 'node:util';
 import * as z from 'zod/mini';
-import { didYouMean, isJsonObject, isOperationError, type Request, type Workload } from '../core/index.ts';
+import {
+  didYouMean,
+  faultPurposes,
+  isJsonObject,
+  isOperationError,
+  type Request,
+  type ServiceFault,
+  type Workload,
+} from '../core/index.ts';
 import { Unexpected } from './module-failure.ts';
 import { isJson, isPlainObject, isText, shown } from './values.ts';
 
@@ -211,12 +219,14 @@ const faultRequest = that(
   (value) => [isProbe, isByLeader, isControl, isRestart].some((isForm) => isForm(value)),
 );
 
-export const fault: Schema = checked<{ readonly begin: unknown; readonly end?: unknown }>(
+export const fault: Schema = checked<Partial<Record<keyof ServiceFault, unknown>>>(
   shape(
     'a kind of fault',
     { description: aString, begin: faultRequest },
     {
       end: faultRequest,
+      purpose: oneOf(faultPurposes),
+      rebuildWith: that('settings like { joins: true }', (value) => isPlainObject(value) && isJson(value)),
       timeoutMs: aCount,
       ...each(onlyTrue, 'isolates', 'isInstant'),
       target: aName,
@@ -225,10 +235,13 @@ export const fault: Schema = checked<{ readonly begin: unknown; readonly end?: u
       about,
     },
   ),
-  ({ begin, end }) => [
+  ({ begin, end, purpose, rebuildWith }) => [
     end !== undefined && isRestart(begin) && [['end'], 'nothing, because the end of the fault restarts the node by itself'],
     isRestart(end) && [['end'], '{ restartWith } only in begin'],
     end !== undefined && isControl(begin) !== isControl(end) && [[], '{ control } in both begin and end, or in neither'],
+    purpose === 'membership' && end === undefined && [['end'], 'what makes the node a voter again, since the purpose is membership'],
+    rebuildWith !== undefined && purpose !== 'membership' && [['rebuildWith'], "nothing, unless the fault has purpose: 'membership'"],
+    rebuildWith !== undefined && isControl(begin) && [['rebuildWith'], 'nothing, because { control } calls cluster.rebuild(node) itself'],
   ],
 );
 

@@ -135,6 +135,8 @@ export interface ServiceFault {
   /** What the fault does, as the list of faults shows it after the name. */
   readonly description: string;
   readonly about?: FaultAbout;
+  /** What it is for, so that general scenarios can use it. */
+  readonly purpose?: FaultPurpose;
   /**
    * Begins the fault on one node: a request, a command or a function, as for `status`, or a request to the leader about this node. The
    * answer is stored as the proof. A node that refuses now (status 409, 429 or 503) makes the fault `idle`. Any other failure makes it
@@ -144,6 +146,11 @@ export interface ServiceFault {
   readonly begin: FaultRequest | OtherSettings | ClusterControl;
   /** Ends the fault on a node that is still up, or by the leader. Absent: it ends by itself, or when the node restarts. */
   readonly end?: FaultRequest | ClusterControl;
+  /**
+   * Only with the purpose `membership`: once all other nodes report `voters` without the target, its data is deleted. From then on it
+   * starts with these settings in addition to those of the run, so that it waits to be added instead of founding a cluster.
+   */
+  readonly rebuildWith?: JsonObject;
   /**
    * How long `begin` and `end` may each take. Default: 30 s for a fault with an `end`, the time of a probe for one without, and six times
    * `readyTimeout` for `control`.
@@ -163,6 +170,13 @@ export interface ServiceFault {
   /** The minimum number of nodes that a cluster needs for it. Default: 1. */
   readonly minNodes?: number;
 }
+
+/**
+ * `snapshot`: afterwards, a follower that has been away can catch up only by a snapshot. `compaction`: it rewrites the files of a node.
+ * `membership`: `begin` takes its target out of the voters, and `end` makes it a voter again.
+ */
+export const faultPurposes = ['snapshot', 'compaction', 'membership'] as const;
+export type FaultPurpose = (typeof faultPurposes)[number];
 
 export type FaultRequest = Probe | LeaderRequest;
 
