@@ -1,0 +1,158 @@
+/**
+ * The published bugs of `npm run bench -- released`. A bug stays in this table even if no run finds
+ * it. The choice of bugs and their symptoms are model-labelled.
+ */
+
+export interface Release {
+  /** A package of Debian 12 must be installed. One of conda-forge is fetched. */
+  readonly from: 'debian' | 'conda-forge';
+  readonly version: string;
+}
+
+export interface Bug {
+  readonly name: string;
+  /**
+   * `by its report`: before any run of Faultline had looked for the bug.
+   * `known beforehand`: Faultline had found the bug, or was changed to find it.
+   */
+  readonly chosen: 'by its report' | 'known beforehand';
+  readonly report: string;
+  readonly summary: string;
+  readonly system: 'etcd' | 'galera' | 'mongodb' | 'nats' | 'postgres' | 'redis' | 'zookeeper';
+  /** The options of `faultline run` that say what the report is about. None names a fault. */
+  readonly options: readonly string[];
+  readonly buggy: Release;
+  /** The first release with the fix, according to the report or the changelog. */
+  readonly fixedIn?: string;
+  /** A release without the bug, if Debian or conda-forge has one. */
+  readonly control?: Release;
+}
+
+export const bugs: readonly Bug[] = [
+  {
+    name: 'etcd-snapshot-order',
+    chosen: 'by its report',
+    report: 'https://github.com/etcd-io/etcd/issues/10219',
+    summary: 'a member that is killed while it stores a received snapshot never starts again',
+    system: 'etcd',
+    options: ['--nodes', '3'],
+    buggy: { from: 'conda-forge', version: '3.4.7' },
+    fixedIn: '3.4.8',
+    control: { from: 'conda-forge', version: '3.4.9' },
+  },
+  {
+    name: 'etcd-restore-deadlock',
+    chosen: 'by its report',
+    report: 'https://github.com/etcd-io/etcd/pull/11817',
+    summary: 'a member that installs a snapshot during a compaction stops applying writes',
+    system: 'etcd',
+    options: ['--nodes', '3'],
+    buggy: { from: 'conda-forge', version: '3.4.7' },
+    fixedIn: '3.4.8',
+    control: { from: 'conda-forge', version: '3.4.9' },
+  },
+  {
+    name: 'etcd-paused-read',
+    chosen: 'by its report',
+    report: 'https://github.com/etcd-io/etcd/issues/20418',
+    summary: 'a linearizable read is stale after a pause',
+    system: 'etcd',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '3.4.23' },
+    fixedIn: '3.4.42',
+    // The bug came with 3.4.20.
+    control: { from: 'conda-forge', version: '3.4.16' },
+  },
+  {
+    name: 'redis-manifest',
+    chosen: 'by its report',
+    report: 'https://github.com/redis/redis/pull/10737',
+    summary: 'a power cut undoes the rename of the manifest that lists the files of the log',
+    system: 'redis',
+    options: ['--nodes', '1', '--world', 'namespaces'],
+    buggy: { from: 'conda-forge', version: '7.0.0' },
+    fixedIn: '7.0.3',
+    control: { from: 'conda-forge', version: '7.0.4' },
+  },
+  {
+    name: 'zookeeper-diff-sync',
+    chosen: 'by its report',
+    report: 'https://github.com/apache/zookeeper/pull/2111',
+    summary: 'a follower that restarts just after it has caught up loses committed writes',
+    system: 'zookeeper',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '3.8.0' },
+    fixedIn: '3.8.4',
+  },
+  {
+    name: 'postgres-write-skew',
+    chosen: 'known beforehand',
+    report: 'https://jepsen.io/analyses/postgresql-12.3',
+    summary: 'serializable transactions show write skew',
+    system: 'postgres',
+    options: ['--nodes', '1', '--workload', 'list-append'],
+    buggy: { from: 'conda-forge', version: '12.3' },
+    fixedIn: '12.4',
+    control: { from: 'conda-forge', version: '13.2' },
+  },
+  {
+    name: 'etcd-early-ack',
+    chosen: 'known beforehand',
+    report: 'https://github.com/etcd-io/etcd/issues/14370',
+    summary: 'a single member acknowledges a write before its log is synced',
+    system: 'etcd',
+    options: ['--nodes', '1', '--world', 'namespaces'],
+    buggy: { from: 'conda-forge', version: '3.4.16' },
+    fixedIn: '3.4.21',
+    control: { from: 'debian', version: '3.4.23' },
+  },
+  {
+    name: 'mongodb-transactions',
+    chosen: 'known beforehand',
+    report: 'https://jepsen.io/analyses/mongodb-4.2.6',
+    summary: 'transactions break snapshot isolation; the report used shards',
+    system: 'mongodb',
+    options: ['--nodes', '3', '--workload', 'list-append'],
+    buggy: { from: 'conda-forge', version: '4.2.6' },
+    fixedIn: '4.2.8',
+    control: { from: 'conda-forge', version: '4.2.8' },
+  },
+  {
+    name: 'etcd-watch-delete',
+    chosen: 'known beforehand',
+    report: 'https://github.com/etcd-io/etcd/issues/18089',
+    summary: 'a watch misses the delete at the revision of a compaction',
+    system: 'etcd',
+    options: ['--nodes', '3', '--workload', 'watch'],
+    buggy: { from: 'debian', version: '3.4.23' },
+    fixedIn: '3.4.34',
+  },
+  {
+    name: 'nats-conditional-writes',
+    chosen: 'known beforehand',
+    report: 'https://github.com/nats-io/nats-server/issues/4320',
+    summary: 'two conditional writes of the same revision both succeed',
+    system: 'nats',
+    options: ['--nodes', '3', '--workload', 'register'],
+    buggy: { from: 'debian', version: '2.9.10' },
+    fixedIn: '2.9.21',
+  },
+  {
+    name: 'zookeeper-gap-in-log',
+    chosen: 'known beforehand',
+    report: 'https://github.com/apache/zookeeper/pull/314',
+    summary: 'a leader that once caught up by snapshot passes the gap in its log on to a follower',
+    system: 'zookeeper',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '3.8.0' },
+  },
+  {
+    name: 'galera-lost-update',
+    chosen: 'known beforehand',
+    report: 'https://jepsen.io/blog/2026-03-16-mariadb-galera-cluster-12.1.2',
+    summary: 'transactions on different nodes lose updates at repeatable read',
+    system: 'galera',
+    options: ['--nodes', '3', '--isolation', 'repeatable-read'],
+    buggy: { from: 'debian', version: '10.11' },
+  },
+];
