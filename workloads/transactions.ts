@@ -7,6 +7,7 @@ import type { Json, OperationContext, OperationKind, Workload } from '../src/cor
 type Step = readonly [f: 'r' | 'append' | 'w', key: string, value: Json];
 
 const STEPS_MAX = 4;
+const CHANGES_PER_KEY = 8;
 const KEYS_PER_FINAL_READ = 8;
 /** A read before a write shows lost updates. Blind writes test the store's detection of write conflicts by itself. */
 const READ_BEFORE_WRITE_SHARE = 0.75;
@@ -24,6 +25,7 @@ export const listAppend: Workload = {
   },
   checkers: ['list-append', 'statistics', 'performance'],
   operations: { txn: transactionOf(({ draw }, key, value) => [draw.unit() < 0.5 ? ['r', key, null] : ['append', key, value]]) },
+  changesPerKey: CHANGES_PER_KEY,
   finalReads,
 };
 
@@ -40,6 +42,7 @@ export const rwRegister: Workload = {
   },
   checkers: ['rw-register', 'statistics', 'performance'],
   operations: { txn: transactionOf(accessRegister) },
+  changesPerKey: CHANGES_PER_KEY,
   finalReads,
 };
 

@@ -236,6 +236,8 @@ export interface WorkloadPlan {
   readonly keyCount: number;
   /** After this number of its own operations, a client continues with the next set of keys. */
   readonly operationsPerRotation: number;
+  /** If present, the load shares its keys as `Workload.changesPerKey` describes, and `operationsPerRotation` applies only to probes. */
+  readonly changesPerKey?: number;
   /** Relative weights by operation name. Empty: the workload's own weights. */
   readonly mix: Readonly<Record<string, number>>;
   /** For a workload of a user's module: its model, if that is one of porcupine-wasm's, so that a run can be checked without the module. */

@@ -98,6 +98,11 @@ export interface Workload {
   /** After this number of its own operations, a client continues with the next keys. Default: 60. */
   readonly operationsPerRotation?: number;
   /**
+   * Instead of that rotation, all clients use the same keys. A key is replaced when this many operations have touched it, not counting those
+   * that failed or only read. A suite that sets `operationsPerRotation` gets the rotation.
+   */
+  readonly changesPerKey?: number;
+  /**
    * For draws that depend on the plan, or on what other clients have drawn. Called once in each run; the result replaces these fields for all
    * its clients.
    */
@@ -129,6 +134,11 @@ export function workloadDefaults({ name, operations, keyCount = 5, operationsPer
   return { name, keyCount, operationsPerRotation, mix, ...(invariants && { invariants }) };
 }
 
+/** The part of a plan that makes clients share their keys. It is empty if `chosen` asks for a rotation. */
+export function keySharing({ changesPerKey }: Workload, chosen: Partial<WorkloadPlan>): Pick<WorkloadPlan, 'changesPerKey'> {
+  return changesPerKey === undefined || chosen.operationsPerRotation !== undefined ? {} : { changesPerKey };
+}
+
 export interface DrawContext {
   readonly plan: WorkloadPlan;
   /** Client thread, from 0. */
@@ -139,6 +149,8 @@ export interface DrawContext {
   /** Returns the value that this client last read or wrote under a key. */
   lastSeen(key: string): Json | undefined;
   readonly memory?: Json | undefined;
+  /** Absent: the client rotates its keys by itself. */
+  readonly sharedKeys?: { draw(draw: Draw): string } | undefined;
 }
 
 /**
@@ -148,7 +160,7 @@ export interface DrawContext {
 export function drawOperation(workload: Workload, context: DrawContext, onKey?: string): Operation {
   const { client, ordinal, draw, memory } = context;
   const drawn = workload.next === undefined ? drawName(workload, context) : undefined;
-  const drawKey = (): string => workload.key?.(context) ?? activeKey(context);
+  const drawKey = (): string => workload.key?.(context) ?? context.sharedKeys?.draw(draw) ?? activeKey(context);
   const key = onKey ?? drawKey();
   const unique = `c${client}.${ordinal}`;
   const serial = ordinal * CLIENTS_MAX + client;

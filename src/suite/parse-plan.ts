@@ -239,6 +239,7 @@ const plan = z.strictObject({
     name,
     keyCount: z.int().min(1),
     operationsPerRotation: z.int().min(1),
+    changesPerKey: z.exactOptional(z.int().min(1)),
     mix: z.record(z.string(), z.number().min(0)),
     model: z.exactOptional(name),
     readOnly: z.exactOptional(z.array(name)),

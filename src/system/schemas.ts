@@ -171,7 +171,7 @@ export const workload: Schema = checked(
     { name: aName, description: aString, operations: byName('operations by name', operation), checkers },
     {
       ...each(aFunction, 'next', 'key', 'finalReads', 'finalReadOf', 'remember', 'forRun'),
-      ...each(aCount, 'keyCount', 'operationsPerRotation'),
+      ...each(aCount, 'keyCount', 'operationsPerRotation', 'changesPerKey'),
       about,
       model: z.union([aString, model]),
       final: names,

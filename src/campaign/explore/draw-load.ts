@@ -4,6 +4,7 @@ import {
   BUSY_FACTOR,
   drawItem,
   type FaultStep,
+  keySharing,
   type LoadPlan,
   type Ms,
   type NodeId,
@@ -100,7 +101,8 @@ export function drawOther(seed: number, usual: string, { catalog: { otherWorkloa
 }
 
 /** Weights change, but no operation gets weight 0: a bug that only one operation shows would stay hidden without it. */
-export function drawWorkload(seed: number, { name, operations }: Workload, kept: Partial<WorkloadPlan>): WorkloadPlan {
+export function drawWorkload(seed: number, workload: Workload, kept: Partial<WorkloadPlan>): WorkloadPlan {
+  const { name, operations } = workload;
   const mix = Object.entries(operations).map(([f, { weight }]): [string, number] => [
     f,
     weight * drawItem(weightFactors, seed, 'swarm', 'weight', f),
@@ -109,6 +111,7 @@ export function drawWorkload(seed: number, { name, operations }: Workload, kept:
     name,
     keyCount: drawFromTable(seed, 'keys', keyCounts),
     operationsPerRotation: drawFromTable(seed, 'rotation', rotations),
+    ...keySharing(workload, kept),
     mix: Object.fromEntries(mix),
     ...kept,
   };

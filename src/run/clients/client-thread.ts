@@ -34,6 +34,7 @@ import type { ReadBack } from './read-back.ts';
 import type { Recorder } from './recorder.ts';
 import { type ClientRole, givesUpAfter, roleOf } from './roles.ts';
 import { type ClientRules, clientRulesOf, openClient } from './service-clients.ts';
+import { SharedKeys } from './shared-keys.ts';
 
 interface ThreadsOptions {
   readonly plan: Plan;
@@ -63,6 +64,8 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
   const ofRun = { ...workload, ...workload.forRun?.(plan) };
   const routes = new ClientRoutes(cluster);
   const keyPool = new KeyPool();
+  const { keyCount, changesPerKey } = plan.workload;
+  const sharedKeys = changesPerKey === undefined ? undefined : new SharedKeys(ofRun, keyCount, changesPerKey);
   return Array.from({ length: plan.load.concurrency }, (_, thread) => {
     const name = `c${thread}`;
     const context: ClientContext = {
@@ -92,6 +95,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       load: plan.load,
       role: roleOf(thread, nodes.length, plan.load),
       keyPool,
+      sharedKeys,
       loadGate,
       readBack,
       ...clientRulesOf(system),
@@ -140,6 +144,8 @@ interface ThreadOptions extends ClientRules {
   readonly role?: ClientRole | undefined;
   /** The keys of the clients that have a role. */
   readonly keyPool?: KeyPool;
+  /** Only for the load. Probes keep to keys of their own, on which no abandoned transaction of the load holds a lock. */
+  readonly sharedKeys?: SharedKeys | undefined;
   /** May hold back the next operation of the load. */
   readonly loadGate?: { pass(node: NodeId, proceed: () => void): void } | undefined;
   readonly readBack?: ReadBack | undefined;
@@ -259,7 +265,7 @@ export class ClientThread {
   }
 
   #waitForNext(): void {
-    const { clock, role, keyPool, workload, readBack } = this.#options;
+    const { clock, role, keyPool, sharedKeys, workload, readBack } = this.#options;
     const nextAtMs = this.#source.nextAtMs();
     if (nextAtMs === undefined) return;
     const stopCount = this.#stopCount;
@@ -270,6 +276,7 @@ export class ClientThread {
       const completed: Completed = (completion) => {
         if (role !== undefined) keyPool?.completed(operation, completion, revealed(workload, operation, completion));
         else keyPool?.noteWrite(operation, completion);
+        sharedKeys?.completed(operation, completion);
         readBack?.note(operation);
         this.#source.ended(clock.now());
         if (isCurrent()) this.#waitForNext();

@@ -15,6 +15,7 @@ import {
 } from '../../core/index.ts';
 import type { KeyPool } from './key-pool.ts';
 import { type ClientRole, readsOf } from './roles.ts';
+import type { SharedKeys } from './shared-keys.ts';
 
 /** The operations of one client in the safety phase, and their times on the cluster's clock. */
 export interface LoadSource {
@@ -37,6 +38,7 @@ interface LoadOptions {
   readonly memory: () => Json | undefined;
   readonly role?: ClientRole | undefined;
   readonly keyPool?: KeyPool;
+  readonly sharedKeys?: SharedKeys | undefined;
 }
 
 /** Uses the plan's script if there is one, otherwise operations that the workload draws. */
@@ -65,11 +67,11 @@ class DrawnLoad implements LoadSource {
   }
 
   take(): Operation {
-    const { workload, workloadPlan, thread, seed, lastSeen, memory, role, keyPool } = this.#options;
+    const { workload, workloadPlan, thread, seed, lastSeen, memory, role, keyPool, sharedKeys } = this.#options;
     const ordinal = this.#ordinal;
     this.#ordinal += 1;
     const plan = role?.name === 'reader' ? { ...workloadPlan, mix: readsOf(workload, workloadPlan) } : workloadPlan;
-    const context = { plan, client: thread, ordinal, draw: operationDraw(seed, thread, ordinal), lastSeen, memory: memory() };
+    const context = { plan, client: thread, ordinal, draw: operationDraw(seed, thread, ordinal), lastSeen, memory: memory(), sharedKeys };
     const drawn = drawOperation(workload, context);
     if (role === undefined || keyPool === undefined) return drawn;
 

@@ -13,6 +13,7 @@ import {
   fixedNodesOf,
   isTraced,
   type JsonObject,
+  keySharing,
   type LimitsPlan,
   type LoadPlan,
   liesIn,
@@ -160,6 +161,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     },
     workload: supported(system, workload, {
       ...workloadDefaults(workload),
+      ...keySharing(workload, entry.workload),
       ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
       ...entry.workload,
       ...defined({ consistency: levelOf(entry, system, config, [...checkerNames(workload.checkers), ...checkers]) }),

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Systems, WorldName } from '../../core/index.ts';
+import type { Systems, TransactionStep, WorkloadPlan, WorldName } from '../../core/index.ts';
 import { makeFolder } from '../../e2e/support/test-cli.ts';
 import { transactionsOf } from '../../findings/index.ts';
 import { parsePlan } from '../../suite/index.ts';
@@ -37,6 +37,35 @@ describe.each(['list-append', 'rw-register', 'bank'])('the workload %s', (worklo
     const { results } = simulate({ workload, bugs: [bug] });
     expect([results[workload]?.verdict, results['raft-safety']?.verdict]).toEqual(['invalid', 'valid']);
     expect(transactionsOf(results[workload]?.findings[0] ?? {})?.transactions.length).toBeGreaterThan(0);
+  });
+});
+
+describe.each(['list-append', 'rw-register'])('the keys of %s', (name) => {
+  function runWith(stated: Partial<WorkloadPlan>) {
+    const expansion = expandEntry({ ...base, workload: { name, keyCount: 2, ...stated } }, 1, builtInSystems, 'simulated');
+    const plan = parsePlan(JSON.stringify(expansion.plan), 'plan.json');
+    const { history, verdict } = simulateRun({ expansion: { ...expansion, plan }, reproduce: () => '' });
+    const phaseAt = (phase: string): number => history.findIndex(({ f, value }) => f === 'phase' && Object(value).name === phase);
+    const keysIn = (events: typeof history): string[] => {
+      const steps = events.filter(({ type }) => type === 'ok').flatMap(({ value }) => value as readonly TransactionStep[]);
+      return [...new Set(steps.map(([, key]) => key))].sort();
+    };
+    return {
+      digest: verdict.digest,
+      ofLoad: keysIn(history.slice(0, phaseAt('heal'))),
+      atEnd: keysIn(history.slice(phaseAt('final-reads'))),
+    };
+  }
+
+  it('are short-lived, are all read at the end, and repeat with the seed', () => {
+    const { digest, ofLoad, atEnd } = runWith({});
+    expect(ofLoad.length).toBeGreaterThan(10);
+    expect(atEnd).toEqual(expect.arrayContaining(ofLoad));
+    expect(runWith({}).digest).toBe(digest);
+  });
+
+  it('rotate for each client if the suite says so', () => {
+    expect(runWith({ operationsPerRotation: 1000 }).ofLoad).toEqual(['k0', 'k1']);
   });
 });
 
