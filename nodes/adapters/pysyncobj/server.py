@@ -11,7 +11,14 @@ own, others, peer_port, client_port, folder = sys.argv[1:]
 
 class Store(SyncObj):
     def __init__(self):
-        conf = SyncObjConf(bindAddress='127.0.0.1:' + peer_port, journalFile=folder + '/journal', connectionRetryTime=0.5, logCompactionMinEntries=10**9)
+        conf = SyncObjConf(
+            bindAddress='127.0.0.1:' + peer_port,
+            journalFile=folder + '/journal',
+            connectionRetryTime=0.5,
+            # The journal is the only copy on disk, so neither its length nor its age may cause a compaction.
+            logCompactionMinEntries=10**9,
+            logCompactionMinTime=10**9,
+        )
         super(Store, self).__init__(own, [other for other in others.split(',') if other], conf)
         self.data = {}
 
