@@ -57,7 +57,7 @@ export const redis: System = defineSystem({
   launch(start) {
     const { ports, args } = start;
     const { binary } = start.config;
-    cutOffZeros(join(start.dataFolder, 'appendonlydir'));
+    appendedFiles(start.dataFolder).forEach(cutOffZeros);
     return {
       file: binary,
       args: [settingsFile(start, 'redis.conf', serverSettings(start)), ...args],
@@ -80,8 +80,9 @@ export const redis: System = defineSystem({
   faults: {
     'log-rewrite': {
       description: 'makes a node replace its log of writes by a shorter one, in the background',
+      purpose: 'compaction',
       isInstant: true,
-      begin: ({ host, ports }) => ask({ host, port: ports.client }, (connection) => connection.bgrewriteaof()),
+      begin: ({ host, ports }) => ask({ host, port: ports.client }, rewriteLog),
     },
   },
   plans: {
@@ -103,15 +104,40 @@ export const redis: System = defineSystem({
   }),
 });
 
+async function rewriteLog(connection: Redis): Promise<string> {
+  try {
+    return await connection.bgrewriteaof();
+  } catch (cause) {
+    const isRefusal = cause instanceof Error && /rewriting already in progress|^LOADING /.test(cause.message);
+    throw isRefusal ? Object.assign(cause, { status: 409 }) : cause;
+  }
+}
+
+/** Redis 6.2 appends to a single file, and later versions to the incremental files of a folder. */
+function appendedFiles(dataFolder: string): string[] {
+  const folder = join(dataFolder, 'appendonlydir');
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  const incremental = names.filter((name) => name.endsWith('.incr.aof')).map((name) => join(folder, name));
+  return [join(dataFolder, 'appendonly.aof'), ...incremental].filter(existsSync);
+}
+
 /**
  * A power cut can keep the length of an append without its bytes. Redis then refuses to start, and asks for `redis-check-aof --fix`, which
- * would also cut off other damage. A command ends with a newline, so zeros at the end are never data.
+ * would also cut off other damage. A command ends with a newline, so zeros at the end are no part of one.
  */
-function cutOffZeros(folder: string): void {
-  for (const name of existsSync(folder) ? readdirSync(folder) : []) {
-    const bytes = name.endsWith('.incr.aof') ? readFileSync(join(folder, name)) : undefined;
-    if (bytes?.at(-1) === 0) truncateSync(join(folder, name), bytes.findLastIndex((byte) => byte !== 0) + 1);
-  }
+function cutOffZeros(file: string): void {
+  const bytes = readFileSync(file);
+  const length = lengthOfData(bytes);
+  if (length < bytes.length) truncateSync(file, length);
+}
+
+/** After a rewrite, the single file begins with a snapshot. That ends with the byte 0xff and a checksum, whose last bytes may be zeros. */
+function lengthOfData(bytes: Buffer): number {
+  const checksumBytes = 8;
+  const length = bytes.findLastIndex((byte) => byte !== 0) + 1;
+  if (bytes.toString('latin1', 0, 5) !== 'REDIS') return length;
+  const marker = bytes.indexOf(0xff, Math.max(0, length - 1 - checksumBytes));
+  return marker === -1 ? length : marker + 1 + checksumBytes;
 }
 
 /** Redis and Sentinel write what they learn about each other into their settings, so a node that restarts continues with its own files. */
