@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
-import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { isJsonObject, type Json, type JsonObject, type NodeId, type System } from '../../../src/core/index.ts';
-import { defineSystem, majority, type ProbeFunction } from '../../../src/system/index.ts';
+import { isJsonObject, type Json, type NodeId, type System } from '../../../src/core/index.ts';
+import { defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
+import { type ProbedNode, post, readVariables, refusedIf } from './gateway.ts';
+import { joinFlags, memberChange, memberReplacement, readVoters } from './members.ts';
 import { plans } from './plans.ts';
+import { snapshot } from './snapshot.ts';
 import { readWal } from './wal.ts';
 import { watchClient } from './watch.ts';
 import { lease } from './workloads.ts';
@@ -30,7 +31,7 @@ export const etcd: System = defineSystem({
   logPatterns: [/^(?:panic|fatal error): /],
   config: defaultConfig,
   version: ({ binary }) => ({ file: binary, args: ['--version'] }),
-  launch({ node, addresses, otherPorts, ports, dataFolder, config, args }) {
+  launch({ node, addresses, otherPorts, ports, dataFolder, config, args, state }) {
     const { binary, snapshotCount } = config;
     const { heartbeatMs, electionMs } = timeoutsOf(config, Object.keys(addresses).length);
     const clientUrl = `http://127.0.0.1:${ports.client}`;
@@ -50,6 +51,9 @@ export const etcd: System = defineSystem({
             .join(','),
         ],
         ...['--heartbeat-interval', `${heartbeatMs}`, '--election-timeout', `${electionMs}`, '--snapshot-count', `${snapshotCount}`],
+        // The check refuses changes of members until all voters have been connected for five seconds, which faults seldom allow.
+        '--strict-reconfig-check=false',
+        ...joinFlags({ node, state }),
         ...args,
       ],
       listens: { client: ports.client, peer: ports.peer },
@@ -66,8 +70,10 @@ export const etcd: System = defineSystem({
       ...{ role: leads ? 'leader' : 'follower', leads, epoch: Number(body['term']), atomic: true },
       progress: { committed: Number(body['commit']) },
       state: { index: Number(body['revision']), hash: String(body['keysHash']) },
+      ...(Array.isArray(body['voters']) && { voters: body['voters'].map(String) }),
     };
   },
+  snapshotPattern: /"msg":"applied snapshot"/,
   readLog: ({ dataFolder }) => readWal(join(dataFolder, 'etcd', 'member', 'wal')),
   checkers: ['raft-safety'],
   epochName: 'term',
@@ -78,16 +84,16 @@ export const etcd: System = defineSystem({
   faults: {
     defragmentation: {
       description: 'rewrites the database of a node, which serves nobody meanwhile',
+      purpose: 'compaction',
       isInstant: true,
       begin: { method: 'POST', path: '/v3/maintenance/defragment', body: {} },
     },
-    'member-change': {
-      description: 'adds a member that never starts and has no vote, and removes it again',
-      isInstant: true,
-      begin: changeMembers,
-    },
-    compaction: { description: 'removes all old versions of the keys', isInstant: true, begin: compact },
+    'member-change': memberChange,
+    compaction: { description: 'removes all old versions of the keys', purpose: 'compaction', isInstant: true, begin: compact },
+    snapshot,
+    'member-replacement': memberReplacement,
   },
+  drawSettings: (draw) => ({ snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 100, 10]) }),
   defaultWorkload: 'kv',
   workloads: [lease],
   plans,
@@ -95,34 +101,16 @@ export const etcd: System = defineSystem({
   transport: 'http',
 });
 
-type ProbedNode = Parameters<ProbeFunction>[0];
-
-function post(node: ProbedNode, path: string, body: JsonObject = {}): Promise<JsonObject> {
-  return ask(node, path, JSON.stringify(body));
-}
-
-/** Uses `node:http`, because polling the status with `fetch` takes about a quarter of the CPU time of the controller. */
-async function ask({ host, ports, signal }: ProbedNode, path: string, body?: string): Promise<JsonObject> {
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const method = body === undefined ? 'GET' : 'POST';
-    request({ host, port: ports.client, method, path, signal }, resolve).on('error', reject).end(body);
-  });
-  const answer = await text(response);
-  const { statusCode: status } = response;
-  if (status !== 200) throw Object.assign(new Error(`${path} was answered with status ${status}`), { status });
-  return JSON.parse(answer) as JsonObject;
-}
-
 /** The first keys in their order, from the node's own copy. A zero byte as both ends means all keys. */
 const firstKeys = { key: 'AA==', range_end: 'AA==', limit: 1000, serializable: true };
 
 /**
- * The node's role and term, and hashes of its data. `/v3/maintenance/status` has the term of the last applied entry, so a new leader would
+ * The node's role, term and voters, and hashes of its data. `/v3/maintenance/status` has the term of the last applied entry, so a new leader would
  * seem to lead the term before. `hash` covers the whole database, which a compaction changes on each node at another time; only `keysHash`
  * belongs to `revision`.
  */
 async function readState(node: ProbedNode): Promise<Json> {
-  const { 'raft.status': raft, cmdline } = await ask(node, '/debug/vars');
+  const { 'raft.status': raft, cmdline } = await readVariables(node);
   if (String(cmdline).includes('auto-compaction')) noteCompaction(node);
   if (!isJsonObject(raft)) throw new Error('/debug/vars has no raft.status');
   const { raftState = '', term = 0, commit = 0 } = raft;
@@ -130,7 +118,7 @@ async function readState(node: ProbedNode): Promise<Json> {
   const { hash = 0 } = await post(node, '/v3/maintenance/hash');
   const { revision = '0' } = isJsonObject(header) ? header : {};
   const keysHash = createHash('sha256').update(JSON.stringify(kvs)).digest('hex').slice(0, 16);
-  return { raftState, term, commit, revision, hash, keysHash };
+  return { raftState, term, commit, revision, hash, keysHash, voters: await readVoters(node) };
 }
 
 /** Tells watchers that revisions may now be compacted although no client has asked for it. */
@@ -144,30 +132,6 @@ async function compact(node: ProbedNode): Promise<Json> {
   const revision = isJsonObject(header) ? header['revision'] : undefined;
   // 400: nothing was written since the last compaction.
   return post(node, '/v3/kv/compaction', { revision: revision ?? '1' }).catch(refusedIf(400));
-}
-
-/** Turns an error with one of these statuses into 409, which says that the node cannot do this now. */
-function refusedIf(...statuses: number[]): (error: Error & { status?: number }) => never {
-  return (error) => {
-    throw statuses.includes(error.status ?? 0) ? Object.assign(error, { status: 409 }) : error;
-  };
-}
-
-async function changeMembers(node: ProbedNode): Promise<Json> {
-  // etcd refuses if a concurrent change came first, or if a member was added in the same second: it would get the removed member's id.
-  const change = (path: string, body: JsonObject) => post(node, `/v3/cluster/member/${path}`, body).catch(refusedIf(400, 404, 412));
-  // An earlier change may have been interrupted before it could remove its member.
-  if ((await learnersOf(node)).length === 0) await change('add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
-  const added = await learnersOf(node);
-  for (const ID of added) await change('remove', { ID });
-  return { removed: added };
-}
-
-/** The members without a vote. */
-async function learnersOf(node: ProbedNode): Promise<Json[]> {
-  const { members } = await post(node, '/v3/cluster/member/list');
-  const known = Array.isArray(members) ? members : [];
-  return known.flatMap((member) => (isJsonObject(member) && member['isLearner'] === true ? [member['ID'] ?? null] : []));
 }
 
 /** A lone member serves only after its election timeout, although it has nobody to wait for. So by default it gets a short one. */

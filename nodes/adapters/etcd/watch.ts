@@ -11,7 +11,8 @@ type Stored = { readonly key: string; readonly value?: string; readonly mod_revi
 /** The fields that are used of all responses. The gateway leaves out zeros and empty lists, and the type of a put. */
 interface Body {
   readonly header?: { readonly revision: string };
-  readonly error?: unknown;
+  /** The text of an error. */
+  readonly message?: string;
   readonly deleted?: string;
   readonly kvs?: readonly Stored[];
   readonly events?: readonly { readonly type?: 'DELETE'; readonly kv: Stored }[];
@@ -50,7 +51,7 @@ async function attempt(target: Target, { f, key = '', value }: Operation): Promi
   };
   const [path, sent] = requests[f] ?? ['kv/range', keys];
   const body = (await json(await post(target, path, sent))) as Body;
-  if (f === 'compact' && String(body.error).includes('has been compacted')) return ok();
+  if (f === 'compact' && body.message?.includes('has been compacted')) return ok();
   if (body.header === undefined) return error('internal');
   const revision = Number(body.header.revision);
   if (f === 'list') return ok({ revision, entries: (body.kvs ?? []).map((stored) => changeOf(stored)) });

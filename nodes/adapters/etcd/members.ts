@@ -1,0 +1,141 @@
+/**
+ * Changes of etcd's members. A removed member exits, and its id is barred for good. So a node can only return empty, as a new member:
+ * it joins as a learner, and is promoted when it has caught up.
+ */
+import type { ControlledCluster, Json, JsonObject, NodeId, NodeLaunch, ServiceFault } from '../../../src/core/index.ts';
+import { askQuorum, type Endpoint, post, refusedIf, unavailable } from './gateway.ts';
+
+/** `name` is absent until the member has started. */
+type Member = { readonly ID: string; readonly name?: string; readonly peerURLs: string[]; readonly isLearner?: boolean };
+
+/** The latest replacement of a node. */
+interface Replacement {
+  readonly oldId: string;
+  isEmptied: boolean;
+}
+
+/** The address of the learner that never starts. */
+const UNUSED_URL = 'http://127.0.0.1:1';
+const LIST_PATH = '/v3/cluster/member/list';
+
+export const memberChange: ServiceFault = {
+  description: 'adds a member that never starts and has no vote, and removes it again',
+  isInstant: true,
+  timeoutMs: 15_000,
+  begin: addAndRemoveLearner,
+};
+
+export const memberReplacement: ServiceFault = {
+  description: 'removes a node from the members, empties it, adds it as a learner, and promotes it',
+  purpose: 'membership',
+  isolates: true,
+  minNodes: 3,
+  begin: { control: removeVoter },
+  end: { control: restoreVoter },
+};
+
+/** The names of the voters, as this node knows them. */
+export async function readVoters(node: Endpoint): Promise<string[]> {
+  const voters = membersIn(await post(node, LIST_PATH)).filter(({ isLearner }) => !isLearner);
+  return voters.flatMap(({ name }) => name ?? []).sort();
+}
+
+/** An emptied node must join the cluster instead of founding one. A node that has data ignores the flag. */
+export function joinFlags({ node, state }: Pick<NodeLaunch, 'node' | 'state'>): string[] {
+  return replacementKey(node) in state ? ['--initial-cluster-state', 'existing'] : [];
+}
+
+function replacementKey(node: NodeId): string {
+  return `replacementOf ${node}`;
+}
+
+async function addAndRemoveLearner(node: Endpoint): Promise<Json> {
+  // An earlier change may have been interrupted before it could remove its member.
+  const learner = (await findMember(node, UNUSED_URL)) ?? (await addLearner(node, UNUSED_URL));
+  await change(node, 'remove', { ID: learner.ID });
+  return { removed: [learner.ID] };
+}
+
+async function removeVoter(cluster: ControlledCluster): Promise<Json> {
+  const [target = ''] = cluster.targets;
+  const leader = leaderOf(cluster);
+  // A linearizable read would keep the change from a partitioned leader.
+  const member = await findMember(leader, peerUrlOf(cluster, target));
+  if (member === undefined) throw unavailable(`the leader does not know ${target} as a member`);
+  cluster.state[replacementKey(target)] = { oldId: member.ID, isEmptied: false } satisfies Replacement;
+  await change(leader, 'remove', { ID: member.ID });
+  return { removed: member.ID };
+}
+
+/** Goes on from wherever the replacement stands. */
+async function restoreVoter(cluster: ControlledCluster): Promise<void> {
+  const [target = ''] = cluster.targets;
+  const replacement = cluster.state[replacementKey(target)] as Replacement | undefined;
+  if (replacement === undefined) return;
+  const leader = leaderOf(cluster);
+  const url = peerUrlOf(cluster, target);
+  // After a linearizable read, the node has applied all committed changes.
+  await askQuorum(leader, '/v3/kv/range', { key: 'AA==' });
+  let member = await findMember(leader, url);
+  if (member?.ID === replacement.oldId) {
+    // An unanswered removal could still take effect after the fault has ended, so it is completed.
+    await change(leader, 'remove', { ID: member.ID });
+    member = undefined;
+  }
+  if (member !== undefined && !member.isLearner) return;
+  if (!replacement.isEmptied) await cluster.rebuild(target);
+  replacement.isEmptied = true;
+  // etcd allows only one learner.
+  const unused = await findMember(leader, UNUSED_URL);
+  if (unused !== undefined) await change(leader, 'remove', { ID: unused.ID });
+  member ??= await addLearner(leader, url);
+  if (!cluster.isUp(target)) await startLearner(cluster, target, member);
+  await change(leader, 'promote', { ID: member.ID });
+}
+
+/** An empty node takes its id from the first peer that answers, and exits if that peer does not list it. */
+async function startLearner(cluster: ControlledCluster, target: NodeId, { ID }: Member): Promise<void> {
+  for (const peer of cluster.nodes.filter((node) => node !== target && cluster.isUp(node))) {
+    const known = await findMember(endpointOf(cluster, peer), peerUrlOf(cluster, target));
+    if (known?.ID !== ID) throw unavailable(`${peer} does not know yet that ${target} is a learner`);
+  }
+  await cluster.start(target);
+  if (!cluster.isUp(target)) throw unavailable(`${target} has not joined yet`);
+}
+
+function leaderOf(cluster: ControlledCluster): Endpoint {
+  const leader = cluster.leader();
+  if (leader === undefined) throw unavailable('no node leads');
+  return endpointOf(cluster, leader);
+}
+
+function endpointOf(cluster: ControlledCluster, node: NodeId): Endpoint {
+  return { host: cluster.hosts[node] ?? cluster.host, ports: cluster.ports(node), signal: cluster.signal };
+}
+
+function peerUrlOf({ addresses }: ControlledCluster, node: NodeId): string {
+  return `http://${addresses[node]}`;
+}
+
+async function findMember(node: Endpoint, url: string): Promise<Member | undefined> {
+  // A learner refuses the request, with a status that depends on the version.
+  const answer = await askQuorum(node, LIST_PATH, {}).catch(refusedIf(400, 412));
+  return membersIn(answer).find(({ peerURLs }) => peerURLs.includes(url));
+}
+
+function membersIn({ members = [] }: JsonObject): Member[] {
+  return members as Member[];
+}
+
+async function addLearner(node: Endpoint, url: string): Promise<Member> {
+  const { member } = await change(node, 'add', { peerURLs: [url], isLearner: true });
+  return member as Member;
+}
+
+/**
+ * etcd refuses if a concurrent change came first, if a learner has not caught up, or if a member was added in the same second: the new
+ * one would get the removed member's id.
+ */
+function change(node: Endpoint, action: 'add' | 'remove' | 'promote', body: JsonObject): Promise<JsonObject> {
+  return askQuorum(node, `/v3/cluster/member/${action}`, body).catch(refusedIf(400, 404, 412));
+}
