@@ -1,13 +1,21 @@
 /**
- * A session over one connection, with the four requests that the adapter needs. The records are those of ZooKeeper's `zookeeper.jute`.
+ * A session over one connection, with the requests that the adapter needs. The records are those of ZooKeeper's `zookeeper.jute`.
  * Of the libraries for Node, `zookeeper` needs a C compiler on Linux, and `node-zookeeper-client` has no `sync` and always reconnects.
  */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import type { Address } from '../../../src/core/index.ts';
 
-const opCodes = { create: 1, getData: 4, setData: 5, sync: 9 } as const;
+const opCodes = { create: 1, getData: 4, setData: 5, sync: 9, reconfig: 16, auth: 100 } as const;
 const errorCodes = { none: 0, noNode: -101, badVersion: -103, nodeExists: -110 } as const;
+/** The errors after which a fault may try again. */
+const refusals: ReadonlyMap<number, string> = new Map([
+  [-4, 'the connection was lost'],
+  [-13, 'the new configuration has no synced quorum'],
+  [-14, 'another reconfiguration is in progress'],
+  [errorCodes.badVersion, 'the version has changed'],
+  [-112, 'the session has expired'],
+]);
 /** The session sends no pings, so the server ends it after this long without a request. */
 export const SESSION_TIMEOUT_MS = 60_000;
 export const ANY_VERSION = -1;
@@ -27,8 +35,8 @@ export class Session {
   #xid = 0;
 
   /** A server without a quorum closes the connection instead of opening a session. */
-  static async open(address: Address): Promise<Session> {
-    const socket = connect({ ...address, noDelay: true });
+  static async open(address: Address, signal?: AbortSignal): Promise<Session> {
+    const socket = connect({ ...address, noDelay: true, ...(signal && { signal }) });
     await once(socket, 'connect');
     const session = new Session(socket);
     socket.setTimeout(SESSION_TIMEOUT_MS, () => session.close());
@@ -71,6 +79,18 @@ export class Session {
     await this.#request(opCodes.sync, [text(path)]);
   }
 
+  /** `login` is `USER:PASSWORD`. */
+  async logIn(login: string): Promise<void> {
+    await this.#request(opCodes.auth, [int(0), text('digest'), text(login)]);
+  }
+
+  /** Adds the server with the line `joining`, or removes the one with the id `leaving`, if the configuration still has this version. */
+  async reconfigure({ joining, leaving, version }: { joining?: string; leaving?: string; version: bigint }): Promise<void> {
+    const absent = int(-1);
+    const changes = [joining, leaving].map((servers) => (servers === undefined ? absent : text(servers)));
+    await this.#request(opCodes.reconfig, [...changes, absent, long(version)]);
+  }
+
   close(): void {
     this.#socket.destroy();
   }
@@ -83,6 +103,7 @@ export class Session {
     const [xid, code] = [reply.readInt32BE(0), reply.readInt32BE(12)];
     if (xid !== this.#xid) throw new Error(`expected the reply to request ${this.#xid}, got that to ${xid}`);
     if (code === refusal) return undefined;
+    if (refusals.has(code)) throw Object.assign(new Error(refusals.get(code)), { status: 503 });
     if (code !== errorCodes.none) throw new Error(`ZooKeeper answered a request of type ${opCode} with the error ${code}`);
     return reply.subarray(16);
   }
@@ -109,6 +130,12 @@ export class Session {
 function int(value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(value);
+  return bytes;
+}
+
+function long(value: bigint): Buffer {
+  const bytes = Buffer.alloc(8);
+  bytes.writeBigInt64BE(value);
   return bytes;
 }
 
