@@ -276,6 +276,7 @@ class NemesisRecord {
       case 'lag':
         return this.#lag(fields);
       case 'node-died':
+      case 'node-rebuilt':
         return;
       default:
         // A history from another tool may have other names.

@@ -37,7 +37,7 @@ export class GroupCheck {
   /** `hasGap`: whether events of the node were missing before its first one in this group. */
   event(event: RaftTraceEvent, hasGap: boolean): void {
     const view = this.#views.get(event.node) ?? this.#openView(event, hasGap);
-    if (event.boot !== view.boot) view.beginBoot(event.boot);
+    if (event.boot !== view.boot) this.#beginBoot(view, event.boot);
     const chain = this.#chain;
     const countBefore = chain.count;
     const { before, after } = this.#subscriptions.of(event);
@@ -61,13 +61,18 @@ export class GroupCheck {
   /** Records that events of the node are missing, up to this boot. */
   recordGap(node: NodeId, boot: number): void {
     const view = this.#views.get(node);
-    if (view !== undefined && boot > view.boot) view.beginBoot(boot);
+    if (view !== undefined && boot > view.boot) this.#beginBoot(view, boot);
     view?.recordGap();
     this.#stores.get(node)?.recordGap();
   }
 
   finish(): void {
     for (const rule of this.#rules) rule.finish?.();
+  }
+
+  #beginBoot(view: NodeView, boot: number): void {
+    if (this.#context.rebuilds.liesBetween(view.node, view.boot, boot)) view.forgetDisk();
+    view.beginBoot(boot);
   }
 
   #openView({ node, boot }: RaftTraceEvent, hasGap: boolean): NodeView {

@@ -55,8 +55,10 @@ export class NodeView {
   snapshot: Entry | undefined;
   /** What the node acknowledged to the leader of its current term, in this boot. */
   ackedInTerm: { term: number; index: number; location: TraceLocation } | undefined;
-  readonly durable: DurableState;
-  readonly promises: Promises = { term: 0, termLocation: undefined, acknowledgedTerm: 0, votes: new Map(), log: undefined };
+  durable: DurableState;
+  promises: Promises = noPromises();
+  /** The votes from before a fault deleted its data. They bind it no more, but leaders have counted them. */
+  readonly formerVotes: Promises['votes'] = new Map();
   /** Undefined in the first boot of the trace, and if nothing is known about the previous boot. */
   expectation: Expectation | undefined;
   /** Whether events of the node are missing. If so, the absence of an event proves nothing. */
@@ -76,7 +78,15 @@ export class NodeView {
   constructor(node: NodeId, declaration: Declaration) {
     this.node = node;
     this.#declaration = declaration;
-    this.durable = new DurableState(declaration.knowsLog && declaration.has('persist'), !declaration.isReference);
+    this.durable = emptyDisk(declaration);
+  }
+
+  /** A fault has deleted the node's data, so its next boot is like a first one. */
+  forgetDisk(): void {
+    for (const [term, vote] of this.promises.votes) if (!this.formerVotes.has(term)) this.formerVotes.set(term, vote);
+    this.promises = noPromises();
+    this.durable = emptyDisk(this.#declaration);
+    this.#hasEvents = false;
   }
 
   /** Must be called for the first event of each boot, before the rules look at it. */
@@ -265,6 +275,14 @@ export class NodeView {
     const { log } = this.promises;
     if (log === undefined || entry.index > log.last.index) this.promises.log = { last: entry, to, term, location: locationOf(event) };
   }
+}
+
+function noPromises(): Promises {
+  return { term: 0, termLocation: undefined, acknowledgedTerm: 0, votes: new Map(), log: undefined };
+}
+
+function emptyDisk(declaration: Declaration): DurableState {
+  return new DurableState(declaration.knowsLog && declaration.has('persist'), !declaration.isReference);
 }
 
 /** A request for votes is a vote only for our node: others may ask first, and store their own vote before they count it. */

@@ -1,4 +1,4 @@
-import type { LogExcerpt, LogsEvidence, NodeId } from '../../src/core/index.ts';
+import type { LogExcerpt, LogsEvidence, NodeId, Rebuilds } from '../../src/core/index.ts';
 import type { Declaration } from './declaration.ts';
 import type { GroupLedger } from './ledger.ts';
 import { type Entry, entryAt } from './ledger.ts';
@@ -27,6 +27,7 @@ export interface Rule {
 
 /** What all rules share. */
 export interface RuleContext {
+  readonly rebuilds: Rebuilds;
   readonly ledger: GroupLedger;
   readonly declaration: Declaration;
   /** Whether the times of different nodes can be compared exactly: only in the simulation. */

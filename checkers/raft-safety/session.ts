@@ -4,9 +4,11 @@ import {
   defined,
   type Finding,
   getOrInsert,
+  type HistoryEvent,
   type Json,
   type NodeId,
   type NodeObservation,
+  Rebuilds,
   type TraceEvent,
   type TraceItem,
 } from '../../src/core/index.ts';
@@ -47,6 +49,7 @@ export class RaftSafetySession implements CheckerSession {
   readonly #nodesWithGaps = new Set<NodeId>();
   /** By name; undefined for what names no group. */
   readonly #groups = new Map<string | undefined, GroupCheck>();
+  readonly #rebuilds = new Rebuilds();
   #restarts: Restarts | undefined;
   #reportCount = 0;
   #remembered = 0;
@@ -60,8 +63,8 @@ export class RaftSafetySession implements CheckerSession {
     this.#rememberedMax = Math.floor(options.memoryBytes / BYTES_PER_REMEMBERED);
   }
 
-  history(): void {
-    // This checker uses only what the nodes report.
+  history(event: HistoryEvent): void {
+    this.#rebuilds.note(event);
   }
 
   trace(item: TraceItem): void {
@@ -152,6 +155,7 @@ export class RaftSafetySession implements CheckerSession {
       ledger: this.#ledger.ofGroup(name),
       declaration: this.#declaration,
       hasOneClock: this.#options.hasOneClock,
+      rebuilds: this.#rebuilds,
       remember: (count) => {
         this.#remembered += count;
       },

@@ -6,6 +6,7 @@ import {
   type Observation,
   type Plan,
   possibleFaults,
+  randomFaults,
 } from '../../src/core/index.ts';
 import { dateOf, describe, Facts, type Source } from './facts.ts';
 import type { RuleContext } from './rule.ts';
@@ -22,7 +23,7 @@ export interface Poll extends Observation {
 
 /** What the faults of a run leave certain about restarts. */
 export interface Restarts {
-  /** Whether a program restarts only with a new boot. A module's own fault may restart it within one. */
+  /** Whether a program restarts only with a new boot. A module's own fault may restart it within one, unless it has a `purpose`. */
   readonly areCounted: boolean;
   /** Whether writes reach the file soon and stay there. */
   readonly areDisksPrompt: boolean;
@@ -34,9 +35,10 @@ export interface Restarts {
 }
 
 export function restartsOf(plan: Plan): Restarts {
-  const { system } = plan;
+  const { system, aims } = plan;
   const kinds = possibleFaults(plan).map(({ kind }) => kind);
-  const areCounted = kinds.every(isFaultlinesKind);
+  const ofSystem = [...kinds, ...(aims?.scenarioFaults ?? [])].filter((name) => !isFaultlinesKind(name) && !randomFaults.has(name));
+  const areCounted = ofSystem.every((name) => aims?.faultsWithPurpose?.includes(name) === true);
   const areDisksSound = !kinds.some((kind) => faultKindOf(kind)?.damagesDisk === true || faultKindOf(kind)?.isUnnoticeable === true);
   const delaysWrites = (kind: string): boolean => ['power-cut', 'slow-disk', 'failed-fsync', 'full-disk'].includes(kind);
   return {
@@ -84,6 +86,7 @@ export class StatusCheck {
   readonly #context: RuleContext;
   readonly #restarts: Restarts;
   readonly #facts: Facts;
+  readonly #boots = new Map<NodeId, number>();
   readonly #nodes = new Map<NodeId, PolledNode>();
 
   constructor(context: RuleContext, restarts: Restarts) {
@@ -95,6 +98,7 @@ export class StatusCheck {
   poll(poll: Poll): void {
     const { node, atMs, leads, epoch, state, progress } = poll;
     const source = { node, at: atMs, occasion: `status at ${(atMs / 1000).toFixed(1)} s`, isPoll: true } as const;
+    this.#forgetIfRebuilt(poll);
     const known = this.#nodes.get(node);
     const last = known !== undefined && this.#isSameStart(known.last, poll) ? known.last : undefined;
     const polled = known ?? {
@@ -151,6 +155,12 @@ export class StatusCheck {
       this.#facts.entry(entry, previous?.index === entry.index - 1 ? previous.term : undefined, source);
       if (entry.index <= committed) this.#facts.committed(entry.index, entry.term, entry.digest, source);
     }
+  }
+
+  #forgetIfRebuilt({ node, boot }: Poll): void {
+    if (boot === undefined) return;
+    if (this.#context.rebuilds.liesBetween(node, this.#boots.get(node) ?? 0, boot)) this.#nodes.delete(node);
+    this.#boots.set(node, boot);
   }
 
   #isSameStart(earlier: Poll, later: Poll): boolean {

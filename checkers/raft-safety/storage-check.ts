@@ -27,7 +27,7 @@ type Event<Name> = Extract<StorageEvent, { event: Name }>;
 export class StorageCheck {
   readonly #context: RuleContext;
   readonly #facts: Facts;
-  readonly #log = new StoredLog();
+  #log = new StoredLog();
   #boot = 0;
   /** The highest durable term, and the durable vote in the highest term that has one. */
   #term: { readonly term: number; readonly location: TraceLocation } | undefined;
@@ -49,6 +49,7 @@ export class StorageCheck {
     const isFirstOfBoot = event.boot !== this.#boot;
     const isRestart = this.#boot !== 0;
     if (isFirstOfBoot) {
+      if (this.#context.rebuilds.liesBetween(event.node, this.#boot, event.boot)) this.#forgetDisk();
       this.#forgetMemory();
       if (event.event !== 'store-open' || event.entries === undefined) this.#log.forget();
       this.#boot = event.boot;
@@ -81,6 +82,12 @@ export class StorageCheck {
   recordGap(): void {
     this.#forgetMemory();
     this.#log.forget();
+  }
+
+  #forgetDisk(): void {
+    this.#log = new StoredLog();
+    this.#term = undefined;
+    this.#vote = undefined;
   }
 
   #forgetMemory(): void {

@@ -46,6 +46,24 @@ export const raftFaults: Readonly<Record<string, ServiceFault>> = {
   'member-removal': withoutVoter('removes a node from the cluster, and adds it again', 'removed'),
   'member-demotion': withoutVoter('makes a voter a learner, and a voter again', 'learner'),
   'minority-demotion': withoutVoter('makes a minority of the voters learners at once, and all learners voters again', 'learners'),
+  'log-compaction': {
+    description: 'makes a node write a snapshot, and keep none of its entries for followers that are behind',
+    about: {
+      property: 'A node that gets a snapshot instead of the entries that it has missed has the same state as the others.',
+      broken: 'Lost or repeated writes, or nodes in different states.',
+      proof: 'The node answers with the index of the snapshot.',
+      cannotSee: 'The state of a short run fits into one part, unless `snapshotPartBytes` is small.',
+      from: 'Section 7 of the Raft paper.',
+    },
+    purpose: 'snapshot',
+    begin: { method: 'POST', path: '/admin/snapshot', body: { dropLog: true } },
+  },
+  'member-replacement': {
+    ...withoutVoter('removes a node from the cluster, deletes its data, and adds it as a learner and then as a voter', 'removed'),
+    purpose: 'membership',
+    rebuildWith: { joinsCluster: true },
+    end: { reads: '/admin/members', change: nextStepOfJoining },
+  },
 };
 
 interface Wanted {
@@ -103,6 +121,13 @@ function withoutVoter(description: string, becomes: 'removed' | 'learner' | 'lea
       },
     },
   };
+}
+
+function nextStepOfJoining(node: NodeId, answer: Json): Request | undefined {
+  const { voters, learners, index, isChanging } = readMembers(answer);
+  if (voters.includes(node)) return isChanging ? become({ voters, learners, index }) : undefined;
+  if (!learners.includes(node)) return become({ voters, learners: [...learners, node], index });
+  return become({ voters: [...voters, node], learners: learners.filter((learner) => learner !== node), index });
 }
 
 function readMembers(answer: Json): Members {

@@ -147,7 +147,8 @@ export class RaftNode implements ProtocolNode<Message> {
   /**
    * `POST /admin/transfer` with `{"to": "n2"}` or `{}`, `POST /admin/snapshot`, and `POST /admin/members` with all members that the cluster
    * shall have, like `{"voters": ["n1", "n2", "n3"], "learners": ["n4"]}`. They answer when it is done. `GET /admin/members` shows the members;
-   * a change that repeats the `index` shown there is refused if somebody else has changed them since.
+   * a change that repeats the `index` shown there is refused if somebody else has changed them since. A snapshot with
+   * `{"dropLog": true}` keeps none of its entries for followers that are behind.
    */
   #administer(id: RequestId, { method, path, body }: Request): void {
     const answer = (status: number, content: JsonObject) => this.#env.reply(id, { status, body: content });
@@ -167,8 +168,10 @@ export class RaftNode implements ProtocolNode<Message> {
       return began ? undefined : refuse(503, 'temporarily-unavailable', 'the members are changing already; nothing was done');
     }
     if (path === '/admin/snapshot') {
-      const began = this.#snapshots.begin((index) =>
-        index === undefined ? refuse(503, 'temporarily-unavailable', 'the snapshot of a leader replaced it') : answer(200, { index }),
+      const began = this.#snapshots.begin(
+        (index) =>
+          index === undefined ? refuse(503, 'temporarily-unavailable', 'the snapshot of a leader replaced it') : answer(200, { index }),
+        { dropsLog: isJsonObject(body) && body['dropLog'] === true },
       );
       return began ? undefined : refuse(503, 'temporarily-unavailable', 'another snapshot is being written, or there is nothing new');
     }

@@ -17,6 +17,13 @@ const SMALL_SNAPSHOT_BYTES = 1024 * 1024;
 /** Parts of a snapshot that are read at once when the node starts, so that it does not wait for the disk. */
 const PARALLEL_READS = 8;
 
+interface SnapshotOptions {
+  /** The last snapshot must be replaced, even if nothing was applied since. */
+  readonly isDamaged?: boolean;
+  /** No entry that the snapshot contains stays in the log. */
+  readonly dropsLog?: boolean;
+}
+
 /** A leader's snapshot that is being received. The parts of another node's snapshot may have other contents, even of the same state. */
 interface Receiving {
   readonly leader: NodeId;
@@ -40,6 +47,8 @@ export class Snapshots {
   /** The snapshot that this node writes of its own state. */
   #writing: Snapshot | undefined;
   #written: ((index: number | undefined) => void) | undefined;
+  /** So many of its entries stay in the log. Followers that are a little behind then get entries, not the whole state. */
+  #keptEntryCount = 0;
   #receiving: Receiving | undefined;
   /**
    * The log's file is being replaced. Until that is durable, the files of both snapshots are needed: a crash decides which of them the log
@@ -75,10 +84,10 @@ export class Snapshots {
    * Begins a snapshot. Returns false if another one is being written or sent, or if nothing was applied since the last one. `done` gets the
    * index of the snapshot once it is durable, or undefined if the snapshot of a leader replaces it.
    */
-  begin(done: (index: number | undefined) => void, { isDamaged = false }: { readonly isDamaged?: boolean } = {}): boolean {
+  begin(done: (index: number | undefined) => void, { isDamaged = false, dropsLog = false }: SnapshotOptions = {}): boolean {
     const { appliedIndex, snapshot, config, machine, log } = this.#state;
     if (this.#writing !== undefined || this.#isCompacting || this.#state.isSendingSnapshot()) return false;
-    if (appliedIndex === (snapshot?.index ?? 0) && !isDamaged) return false;
+    if (appliedIndex === (snapshot?.index ?? 0) && !isDamaged && !(dropsLog && log.base.index < appliedIndex)) return false;
     const parts = machine.snapshot(config.snapshotPartBytes);
     if (parts === undefined) return false;
     // The node has applied newer entries than an unfinished snapshot of a leader.
@@ -92,6 +101,7 @@ export class Snapshots {
     if (log.members.index > appliedIndex) reached(this.#state.env, 'snapshotBeforeChange');
     this.#writing = { ...last, stateHash: machine.hash, slot: this.#freeSlot(), partCount: 0 };
     this.#written = done;
+    this.#keptEntryCount = dropsLog ? 0 : Math.floor(config.snapshotEntries / 2);
     this.#writeNext(this.#writing, parts);
     return true;
   }
@@ -234,9 +244,8 @@ export class Snapshots {
     this.#compact(
       () => {
         if (this.#writing !== snapshot) return undefined;
-        const { log, term, votedFor, config, storage } = state;
-        // Followers that are a little behind still get entries, not the whole state.
-        log.compactTo(Math.max(log.base.index, index - Math.floor(config.snapshotEntries / 2)), storage.lastWrite);
+        const { log, term, votedFor, storage } = state;
+        log.compactTo(Math.max(log.base.index, index - this.#keptEntryCount), storage.lastWrite);
         state.snapshot = snapshot;
         state.checkMembers();
         return { term, votedFor, log, snapshot };

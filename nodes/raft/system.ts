@@ -57,6 +57,7 @@ const described = defineSystem({
       '--election-timeout',
       readConfig(config).electionTimeoutMs.join('-'),
       ...(variant === undefined ? [] : ['--bug', variant]),
+      ...(joinsCluster(config) ? ['--first-voters', Object.keys(launch.peers).join(',')] : []),
     ];
     return {
       file: process.execPath,
@@ -64,7 +65,7 @@ const described = defineSystem({
     };
   },
   simulate({ variant, config, ...launch }) {
-    const settings = readConfig(config);
+    const settings = { ...readConfig(config), firstVoters: joinsCluster(config) ? launch.peers : [] };
     const rules = rulesOf(variant);
     if (rules === undefined) throw badInput('unknown-bug', `expected a bug of raft, got "${variant}"`);
     return createHost({ ...launch, codec: messageCodec, clocks: clocksOf(config), create: (env) => new RaftNode(env, settings, rules) });
@@ -98,6 +99,11 @@ export const raft: System = {
     return settings['electionTimeoutMs'] === undefined ? { ...timing, failoverMs: [500, 1000] } : timing;
   },
 };
+
+/** The fault `member-replacement` sets this for a node that it has emptied. */
+function joinsCluster(config: JsonObject): boolean {
+  return config['joinsCluster'] === true;
+}
 
 /** The option of a node's program for each setting that is a single value. */
 const flagOf = {
@@ -182,7 +188,9 @@ function observe(event: TraceEvent): Observation | undefined {
   if (typeof term !== 'number') return undefined;
   switch (event.event) {
     case 'boot':
-      return { role: 'follower', epoch: term, progress: { stored: numberOf(event['lastIndex']) } };
+      return { role: 'follower', epoch: term, progress: { stored: numberOf(event['lastIndex']) }, voters: votersIn(event) };
+    case 'members':
+      return { voters: votersIn(event) };
     case 'role':
       // A `lead` event follows immediately.
       return event['role'] === 'leader' ? undefined : { role: String(event['role']), epoch: term };
@@ -199,10 +207,14 @@ function observe(event: TraceEvent): Observation | undefined {
     case 'apply':
       return { progress: { applied: numberOf(event['index']) } };
     case 'install':
-      return { progress: { committed: numberOf(event['index']), applied: numberOf(event['index']) } };
+      return { progress: { committed: numberOf(event['index']), applied: numberOf(event['index']) }, installedSnapshots: 1 };
     default:
       return undefined;
   }
+}
+
+function votersIn({ voters, formerVoters }: TraceEvent): NodeId[] {
+  return [...new Set([voters ?? [], formerVoters ?? []].flat().map(String))];
 }
 
 function numberOf(value: Json | undefined): number {

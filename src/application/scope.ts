@@ -60,8 +60,8 @@ export class Scope {
       if (typeof request === 'function') return this.#probe(request) as Request;
       return 'control' in request ? { ...request, control: (cluster) => request.control(this.#view(cluster)) } : request;
     };
-    const isPossible = ({ begin, liarsMax, minNodes = 2 }: ServiceFault): boolean =>
-      !('restartWith' in begin) && liarsMax === undefined && nodes.length >= Math.max(2, minNodes);
+    const isPossible = ({ begin, liarsMax, rebuildWith, minNodes = 2 }: ServiceFault): boolean =>
+      !('restartWith' in begin) && (liarsMax ?? rebuildWith) === undefined && nodes.length >= Math.max(2, minNodes);
     const named = Object.entries(faults)
       .filter(([, fault]) => isPossible(fault))
       .map(([kind, { begin, end, target = 'one', ...fault }]) => [

@@ -13,6 +13,7 @@ export {
   selectionOf,
 } from './campaign-record.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
+export { deepSeedOf } from './explore/deep.ts';
 export {
   drawDeepPlan,
   drawLocalPlan,

@@ -43,7 +43,7 @@ export interface Cluster {
   /** Calls the function of a fault. The error has the code `refusedNow` if the function says that it cannot do this now. */
   control?(call: ControlCall, done: (error: Error | undefined, answer?: Json) => void): void;
   /** Deletes the data of a node that is down. The node is set up again before its next start. */
-  rebuild?(node: NodeId, done: Done): void;
+  rebuild(node: NodeId, done: Done): void;
   /** Calls back when the node can serve, or when a job has succeeded. It is an error to start a running node, or a `lost` node (code `node-lost`). */
   start(node: NodeId, options: StartOptions, done: (error: Error | undefined, started?: { readonly boot: number }) => void): void;
   /** Sends SIGKILL and waits for the exit. If the node is already down, the error is `node-down`. */

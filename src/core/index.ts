@@ -59,6 +59,7 @@ export * from './plan.ts';
 export * from './quantities.ts';
 export * from './queue-promises.ts';
 export * from './random.ts';
+export * from './rebuilds.ts';
 export * from './resolved-system.ts';
 export * from './run.ts';
 export * from './running-cluster.ts';

@@ -157,7 +157,7 @@ export interface NemesisEvent {
   readonly value: Json;
 }
 
-export type NemesisEventName = 'phase' | 'fault-begin' | 'fault-end' | 'lag' | 'node-died';
+export type NemesisEventName = 'phase' | 'fault-begin' | 'fault-end' | 'lag' | 'node-died' | 'node-rebuilt';
 export type HistoryEvent = ClientEvent | NemesisEvent;
 
 export type PhaseName = 'set-up' | 'safety' | 'core' | 'heal' | 'convergence' | 'final-reads' | 'stop';

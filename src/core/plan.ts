@@ -71,6 +71,12 @@ export interface AimsPlan {
   readonly outagesMs?: readonly Ms[];
   /** The names of further random faults, which only the scenarios that need them inject. They have no goals of their own. */
   readonly scenarioFaults?: readonly string[];
+  /** Which of the scenarios for databases the run has: those of a default run, or all. With `all`, no failover is left out for lack of time. */
+  readonly databaseScenarios?: 'default' | 'all';
+  /** The user has given no rate, so a scenario may lift it. */
+  readonly allowsFullSpeed?: true;
+  /** The faults of the system that have a `purpose`. They restart and empty nodes only through the harness, which checkers rely on. */
+  readonly faultsWithPurpose?: readonly string[];
   /** Recovery is judged and written keys are read back after each scenario. Absent in plans of earlier releases, which replay without that. */
   readonly isChecked?: true;
   /** The run repeats this scenario, and has no other faults. */

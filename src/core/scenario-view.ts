@@ -1,6 +1,6 @@
 /** What a scenario can see of its run. Nothing here changes the run. */
 import type { FaultReport, FaultStep } from './fault.ts';
-import type { FaultGoal } from './faults/description.ts';
+import type { FaultGoal, FaultPurpose } from './faults/description.ts';
 import type { FaultSpec } from './faults/kinds.ts';
 import type { BrokenLink } from './links.ts';
 import type { NodeId } from './operation.ts';
@@ -52,12 +52,19 @@ export interface FullScenarioView extends ScenarioView {
   readonly hasFailovers: boolean;
   /** Whether the run goes on after its time limit to meet open goals. */
   readonly pursuesGoals: boolean;
+  /** Whether `atFullSpeed` may be called: the user has given no rate. */
+  readonly allowsFullSpeed: boolean;
+  /** Those that suit this number of nodes. `allows` says which of them the run may inject. */
+  readonly systemFaults: readonly SystemFaultView[];
+  readonly replicas: ReplicaView;
   readonly activity: NodeActivity;
   readonly random: SeededRandom;
   /** The links between services that were seen in use. */
   links(): readonly LinkView[];
   /** The other services that need this one, or were seen to dial it. */
   callersOf(service: ScenarioService): readonly ServiceView[];
+  /** Whether a catch-up by snapshot can be seen: in what the nodes have reported, or in their logs. */
+  reportsSnapshots(): boolean;
   /** The epoch that this node has reported last. */
   epochOf(node: NodeId): number | undefined;
   /** Whether the run may inject this kind of fault, or the random fault of this name. */
@@ -75,6 +82,28 @@ export interface FullScenarioView extends ScenarioView {
   effectiveFaults(kind: string): RecordedFault[];
   /** Its outcome is undefined until it has ended, and `unavailable` if so many disks were lost that no majority could serve. */
   majorityPhase(): { readonly stops: readonly CoreStop[]; readonly outcome: 'served' | 'failed' | 'unavailable' | undefined };
+}
+
+/** @experimental What the nodes report of their replicas. */
+export interface ReplicaView {
+  /** The voters as this node has reported them last. */
+  votersOf(node: NodeId): readonly NodeId[] | undefined;
+  /** True unless the node reports otherwise. */
+  hasReplica(node: NodeId): boolean;
+  /** It grows when the node installs a snapshot that another one has sent, and with each line that matches `snapshotPattern`. */
+  snapshotCountOf(node: NodeId): number;
+  /** Whether any node has reported `installedSnapshots`. */
+  countsSnapshots(): boolean;
+}
+
+/** @experimental A kind of fault that the system defines. */
+export interface SystemFaultView {
+  readonly name: string;
+  readonly purpose: FaultPurpose | undefined;
+  /** Whom a random schedule strikes. */
+  readonly target: string;
+  /** It is one request that any node carries out, so it may fail when the node ends. */
+  readonly isTask: boolean;
 }
 
 /** @experimental */

@@ -80,6 +80,12 @@ export interface ScenarioContext {
 /** @experimental The whole context that every scenario gets. */
 export interface FullScenarioContext extends ScenarioContext {
   readonly view: FullScenarioView;
+  /** `mayBeIdle`: the scenario counts even if this fault finds nothing to affect. */
+  inject(fault: AnyFaultSpec, options?: { readonly mayBeIdle?: boolean }): ScenarioSteps<InjectedFault>;
+  /** Lets the clients ignore the rate until this time has passed, or so many operations have succeeded. Returns how many have. */
+  atFullSpeed(ms: Ms, operationsMax: number): ScenarioSteps<number>;
+  /** From now on, the keys that were written are read before they are written again. */
+  readBack(): ScenarioSteps;
   /** Begins a fault that ends by itself, and goes on at once. */
   start(fault: AnyFaultSpec, options: Omit<InjectOptions, 'id'>): ScenarioSteps;
   /** One fault by itself: it begins when the nodes work, and the scenario goes on when it has ended. */
@@ -93,7 +99,7 @@ export interface FullScenarioContext extends ScenarioContext {
   /** Interrupts the load to probe and query the services. If one has not recovered, no further fault follows. */
   checkRecovery(): ScenarioSteps;
   /** Ends the scenario as not triggered. `lack` says what was missing, like `no lease was taken`. */
-  giveUp(lack: string): ScenarioSteps<never>;
+  giveUp(lack: string, advice?: string): ScenarioSteps<never>;
   /** Chooses the nodes that stay away in the majority phase. */
   keepAway(choice: CorePlan): ScenarioSteps;
   /** Finds the leader of a service, and returns the means to cause failovers. */

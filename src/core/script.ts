@@ -23,6 +23,8 @@ export type Command =
   | { readonly type: 'check-recovery' }
   | { readonly type: 'demand-service' }
   | { readonly type: 'read-back' }
+  | { readonly type: 'begin-read-back' }
+  | { readonly type: 'full-speed'; readonly ms: Ms; readonly operationsMax: number }
   | { readonly type: 'core'; readonly core: CorePlan };
 
 export interface Injection extends InjectOptions {
@@ -104,6 +106,16 @@ export function* demandService(): Script<boolean> {
 /** Has the clients read the keys that were written since the last time. */
 export function* readBack(): Script {
   yield { type: 'read-back' };
+}
+
+/** The same, and the script goes on at once. */
+export function* beginReadBack(): Script {
+  yield { type: 'begin-read-back' };
+}
+
+/** Lets the clients ignore the rate until this time has passed, or so many operations have succeeded. Returns how many have. */
+export function* atFullSpeed(ms: Ms, operationsMax: number): Script<number> {
+  return Number(yield { type: 'full-speed', ms, operationsMax });
 }
 
 /** Chooses the nodes that stay away in the core phase. */

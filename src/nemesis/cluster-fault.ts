@@ -15,26 +15,31 @@ import {
   type ServiceFault,
 } from '../core/index.ts';
 import type { ActiveFault, Proof } from './active-fault.ts';
+import type { Membership } from './membership.ts';
 import type { NodeKeeper } from './node-keeper.ts';
 import type { Strikes } from './targets.ts';
 
 export interface ClusterFaultContext {
-  readonly cluster: Pick<Cluster, 'control' | 'rebuild'>;
+  readonly cluster: Pick<Cluster, 'control'>;
   readonly nodes: readonly NodeId[];
   readonly links: Links;
   readonly keeper: NodeKeeper;
   readonly config: RunningCluster['config'];
+  readonly membership: Membership;
   leader(): NodeId | undefined;
+  /** Deletes the data of a node that is down, and notes that in the history. */
+  rebuild(node: NodeId, done: Done): void;
   failed(error: Error): void;
 }
 
-interface ClusterFaultStep {
+export interface ClusterFaultStep {
   readonly id: string;
   readonly kind: string;
   /** The position of the step in the schedule. */
   readonly order: number;
   readonly targets: readonly NodeId[];
   readonly timeoutMs?: Ms | undefined;
+  readonly changesMembers?: true;
 }
 
 export function isControl(request: ServiceFault['begin'] | undefined): request is ClusterControl {
@@ -50,47 +55,71 @@ export function holdOf(step: string, node: NodeId): string {
 }
 
 export function createClusterFault(
-  { id, kind, order, targets, timeoutMs }: ClusterFaultStep,
+  step: ClusterFaultStep,
   begin: ClusterControl,
   end: ClusterControl | undefined,
-  { cluster, nodes, links, keeper, config, leader, failed }: ClusterFaultContext,
+  context: ClusterFaultContext,
 ): ActiveFault {
-  const name = `fault ${id} (${kind})`;
-  /** What the fault has done, in order: `kill n1`. */
-  const actions: string[] = [];
-  /** The id of the rules that isolate each node. A link table accepts an id only once. */
-  const isolations = new Map<NodeId, string>();
+  const { actions, call, undo, fail } = createController(step, context);
   let proof: Proof = { state: 'missing', effect: {}, reason: 'it has not ended' };
 
   return {
     begin(done) {
-      control(begin, (error, answer = null) => {
+      call(begin, (error, answer = null) => {
         const effect = { answer, actions };
         if (error === undefined) proof = { state: 'in-force', effect };
         else proof = { state: isRefusal(error) ? 'idle' : 'missing', effect, reason: error.message };
         if (error === undefined || isRefusal(error)) return done();
         const giveUp = (): void => {
-          failed(halfDone(error));
+          fail(error);
           done();
         };
         // The function may have changed something that outlasts the run, and that only `end` undoes.
         if (end === undefined) giveUp();
-        else control(end, giveUp);
+        else call(end, giveUp);
       });
     },
     end(done) {
       if (end === undefined || proof.state !== 'in-force') return undo(done);
-      control(end, (error) => {
-        if (error !== undefined) failed(halfDone(error));
+      call(end, (error) => {
+        if (error !== undefined) fail(error);
         undo(done);
       });
     },
     proof: () => proof,
   };
+}
 
-  function control(request: ClusterControl, done: (error: Error | undefined, answer?: Json) => void): void {
+/** Calls the functions of one fault. */
+interface Controller {
+  /** What the fault has done, in order: `kill n1`. */
+  readonly actions: string[];
+  call(request: ClusterControl, done: (error: Error | undefined, answer?: Json) => void): void;
+  /** Ends the partitions and holds that the functions have left. */
+  undo(done: () => void): void;
+  /** Breaks the run. */
+  fail(cause: Error): void;
+}
+
+export function createController(
+  { id, kind, order, targets, timeoutMs, changesMembers }: ClusterFaultStep,
+  { cluster, nodes, links, keeper, config, membership, leader, rebuild, failed }: ClusterFaultContext,
+): Controller {
+  const name = `fault ${id} (${kind})`;
+  const actions: string[] = [];
+  /** The id of the rules that isolate each node. A link table accepts an id only once. */
+  const isolations = new Map<NodeId, string>();
+
+  return { actions, call, undo, fail: (cause) => failed(halfDone(cause)) };
+
+  function call(request: ClusterControl, done: (error: Error | undefined, answer?: Json) => void): void {
     if (cluster.control === undefined) throw new TypeError(`Expected real processes for ${name}.`);
     cluster.control({ name, config, timeoutMs, act: (running) => request.control(controlled(running)) }, done);
+  }
+
+  async function requireRemoval(node: NodeId): Promise<void> {
+    if (await new Promise((resolve) => membership.awaitRemoval(node, resolve))) return;
+    throw Object.assign(new Error(`${node} is not emptied until all other nodes report \`voters\` without it`), { status: 409 });
   }
 
   function controlled(running: RunningCluster): ControlledCluster {
@@ -109,14 +138,16 @@ export function createClusterFault(
           else resolve();
         });
       });
-    const erase = (node: NodeId, done: Done): void => cluster.rebuild?.(node, done);
     return {
       ...running,
       targets,
       leader: () => leader(),
       kill: (node) => strike('kill', node, (hold, struck) => keeper.kill(hold, [node], struck)),
       pause: (node) => strike('pause', node, (hold, struck) => keeper.pause(hold, [node], struck)),
-      rebuild: (node) => strike('rebuild', node, (hold, struck) => keeper.kill(hold, [node], struck, erase)),
+      async rebuild(node) {
+        if (changesMembers === true) await requireRemoval(node);
+        await strike('rebuild', node, (hold, struck) => keeper.kill(hold, [node], struck, rebuild));
+      },
       start: (node) => strike('start', node, (hold, struck) => keeper.release(hold, () => struck(new Map()))),
       isolate(node) {
         note('isolate', node);
@@ -163,6 +194,6 @@ export function createClusterFault(
   }
 }
 
-function isRefusal(error: Error): boolean {
+export function isRefusal(error: Error): boolean {
   return error instanceof FaultlineError && error.code === refusedNow;
 }

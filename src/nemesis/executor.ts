@@ -128,6 +128,9 @@ export class Executor {
   *#execute(script: Script): Task {
     for (let next = script.next(); next.done !== true; ) {
       const result = yield* this.#carryOut(next.value);
+      // Without one of its voters, the cluster need not survive the next fault.
+      const missing = this.#options.nemesis.missingVoters();
+      if (missing.length > 0) this.#stuckNodes ??= missing.map(({ node }) => node);
       if (this.#stuckNodes !== undefined || this.#isStopped) return;
       next = script.next(result);
     }
@@ -155,6 +158,10 @@ export class Executor {
         return yield* this.#demandService();
       case 'read-back':
         return yield* this.#readBack();
+      case 'begin-read-back':
+        return this.#options.readBack.begin();
+      case 'full-speed':
+        return yield* this.#atFullSpeed(command.ms, command.operationsMax);
       case 'core':
         return yield* this.#prepareCore(command.core);
       default:
@@ -329,6 +336,16 @@ export class Executor {
     const { readBack, view } = this.#options;
     readBack.begin();
     yield* this.#waitFor(() => readBack.isDone(), { ms: view.plan.load.attemptTimeoutMs }, READ_BACK_POLL_MS);
+  }
+
+  *#atFullSpeed(ms: Ms, operationsMax: number): Task<number> {
+    const { nemesis, view } = this.#options;
+    const countBefore = view.counts.okInSafety;
+    const okCount = (): number => view.counts.okInSafety - countBefore;
+    nemesis.loadGate.isAtFullSpeed = true;
+    yield* this.#waitFor(() => okCount() >= operationsMax, { ms });
+    nemesis.loadGate.isAtFullSpeed = false;
+    return okCount();
   }
 
   *#judgeRecovery(isSilent: boolean): Task {

@@ -16,6 +16,7 @@ export {
   unmetByRandomFault,
   unmetNeed,
 } from './fault-needs.ts';
+export type { MissingVoter } from './membership.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
 export { chooseFaults } from './profiles/index.ts';
 export { judgeScenarios, type ScenarioVerdict } from './results.ts';

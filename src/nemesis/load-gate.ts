@@ -1,8 +1,10 @@
-/** Holds the clients back while a `pause-load` is active. Probes and final reads do not pass this gate. */
+/** Holds the clients back while a `pause-load` is active, and lets them run at full speed. Probes and final reads do not pass this gate. */
 import type { NodeId } from '../core/index.ts';
 import type { ActiveFault } from './active-fault.ts';
 
 export class LoadGate {
+  /** Whether clients ignore the rate now. */
+  isAtFullSpeed = false;
   /** For each active fault: its nodes, and the clients that it has held. */
   readonly #holds = new Set<{ readonly nodes: readonly NodeId[]; count: number }>();
   readonly #waiting: (() => void)[] = [];

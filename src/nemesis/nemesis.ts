@@ -1,4 +1,4 @@
-import type { Cluster, StartOptions } from '../cluster/index.ts';
+import type { Cluster, NodeDeath, StartOptions } from '../cluster/index.ts';
 import {
   addTo,
   type CorePlan,
@@ -25,7 +25,10 @@ import { checkSchedule } from './check-schedule.ts';
 import { holdOf, isControl } from './cluster-fault.ts';
 import { Leaderships } from './leadership.ts';
 import { LoadGate } from './load-gate.ts';
+import { acceptExit, OF_MISSING_VOTER } from './member-fault.ts';
+import { Membership, type MissingVoter } from './membership.ts';
 import { createNodeKeeper, type NodeKeeper } from './node-keeper.ts';
+import { ReplicaReports } from './replica-reports.ts';
 import { createSeenOperations } from './seen-operations.ts';
 import { isByLeader } from './service-fault.ts';
 import { Step, type StepContext } from './step.ts';
@@ -73,12 +76,18 @@ export interface Nemesis {
    * Must be called when a node ends by itself. It stays down until the heal phase, or until the end of the fault that made its disk fail.
    */
   died(node: NodeId, diskFailed?: true): void;
+  /** Takes the place of `died` if it returns true: the node may have been removed from the voters, and has exited on purpose. */
+  acceptsExit(death: NodeDeath): boolean;
+  /** Such a node need not answer. */
+  mayBeRemoved(node: NodeId): boolean;
+  missingVoters(): MissingVoter[];
+  readonly replicas: ReplicaReports;
   /** Starts such a node before the heal phase. */
   revive(node: NodeId): void;
   /** Restarts these nodes gracefully after `endAll`, as no fault of the run. Calls `done` when they are up, or cannot be started. */
   restart(nodes: readonly NodeId[], done: () => void): void;
   /** Each operation of the load must pass it. */
-  readonly loadGate: Pick<LoadGate, 'pass'>;
+  readonly loadGate: Pick<LoadGate, 'pass' | 'isAtFullSpeed'>;
   /** To be called when a node has stopped serving because a fault made its disk fail. It is restarted once its disk works again. */
   halted(node: NodeId): void;
   /**
@@ -172,8 +181,9 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       return step;
     },
     ...rolesIn(leaderships, plan),
-    isUp: context.up,
+    ...nodesIn(context),
     observe(observation) {
+      context.replicas.observe(observation);
       const leadership = leaderships.ofNode(observation.node);
       const before = leadership.leader();
       leadership.observe(observation);
@@ -184,14 +194,12 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       for (const step of steps) step.disturb();
       keeper.died(node, diskFailed);
     },
-    revive: keeper.revive,
     restart: (targets, done) => keeper.restart('control', targets, {}, () => done()),
     loadGate: context.loadGate,
-    halted: keeper.halted,
     beginCore(done, core) {
       if (core !== undefined) ofCore = coreSteps(core);
       if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) strikeCore(done);
-      else endAll((error) => (error === undefined ? strikeCore(done) : done(error)));
+      else endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? strikeCore(done) : done(error)));
     },
     endAll,
     reports: () => steps.map((step) => step.report()),
@@ -221,7 +229,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     context.triggers.close();
     for (const step of steps) step.end();
     const ownHolds = steps.filter(isAtWork).flatMap(({ id }) => nodes.map((node) => holdOf(id, node)));
-    heal(ownHolds, () => steps.every(isDone), done);
+    heal([...ownHolds, OF_MISSING_VOTER], () => steps.every(isDone), done);
   }
 
   function retryAll(): void {
@@ -249,6 +257,19 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   }
 }
 
+function nodesIn(context: StepContext) {
+  const { membership, replicas, keeper } = context;
+  return {
+    isUp: context.up,
+    revive: keeper.revive,
+    halted: keeper.halted,
+    acceptsExit: (death) => acceptExit(death, context),
+    mayBeRemoved: (node) => membership.mayBeRemoved(node),
+    missingVoters: () => membership.missingVoters(),
+    replicas,
+  } satisfies Partial<Nemesis>;
+}
+
 function rolesIn(leaderships: Leaderships, { system }: Plan): Pick<Nemesis, 'leader' | 'leaders' | 'epochOf'> {
   return {
     leader: () => leaderWithEpoch(leaderships),
@@ -268,7 +289,7 @@ function leaderWithEpoch(leaderships: Leaderships): ReturnType<Nemesis['leader']
  * controls the cluster may too, and only that function may start the nodes that it holds down.
  */
 function needsAllNodes(fault: ServiceFault | undefined): boolean {
-  return isByLeader(fault?.end) || isControl(fault?.begin);
+  return isByLeader(fault?.end) || isControl(fault?.begin) || fault?.purpose === 'membership';
 }
 
 /** The part of a step's context that does not depend on the course of the schedule. */
@@ -276,7 +297,15 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
   const { plan, cluster, faults = {} } = options;
   const { nodes } = plan.system;
   const resolved = (step: string): readonly NodeId[] | undefined => steps.find(({ id }) => id === step)?.struck;
+  const replicas = new ReplicaReports();
+  const leaderOf = (node: NodeId): NodeId | undefined => leaderships.ofNode(node).leader();
   return {
+    replicas,
+    membership: new Membership({ system: plan.system, clock: cluster.clock, replicas, leaderOf }),
+    rebuild(node, done) {
+      options.record('node-rebuilt', { node, boot: cluster.boot(node) });
+      cluster.rebuild(node, done);
+    },
     seed: plan.seed,
     nodes,
     doomed: damagedBy(plan.faults),

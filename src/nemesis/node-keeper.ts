@@ -29,6 +29,8 @@ export interface NodeKeeper {
     done: (strikes: Strikes) => void,
     whileDown?: (node: NodeId, done: Done) => void,
   ): void;
+  /** The node has these settings in addition from its next start on. */
+  addSettings(fault: string, node: NodeId, settings: JsonObject): void;
   pause(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void): void;
   powerCut(fault: string, nodes: readonly NodeId[], done: PowerCutDone): void;
   /** Makes disk calls of these nodes fail. They go on until they end by themselves. The fault removes the rule before its `release`. */
@@ -38,6 +40,8 @@ export interface NodeKeeper {
   /** Calls the listener once, at the node's next boot. */
   onceStarted(node: NodeId, listener: (boot: number) => void): void;
   died(node: NodeId, diskFailed?: true): void;
+  /** A node has ended by itself because of a fault, which holds it down from now on. */
+  left(fault: string, node: NodeId): void;
   /** Starts a node that has ended by itself, as soon as nothing holds it down. */
   revive(node: NodeId): void;
   /** The next start of these nodes does not wait for the services that they need. */
@@ -86,26 +90,21 @@ export function createNodeKeeper(
       for (const node of targets) stateOf(node).settings.set(fault, settings);
       strikeEach(targets, 'downBy', cluster.stop, fault, (strikes) => release(fault, () => done(strikes)), whileDown);
     },
+    addSettings: (fault, node, settings) => void stateOf(node).settings.set(fault, settings),
     pause: (fault, targets, done) => strikeEach(targets, 'pausedBy', cluster.pause, fault, done),
     powerCut,
     failDisks: (fault, targets, rule, done) =>
       strikeEach(targets, 'diskFailsBy', (node, answer) => cluster.disk(node, fault, rule, answer), fault, done),
     release,
     onceStarted: (node, listener) => stateOf(node).started.push(listener),
-    died(node, diskFailed) {
-      stateOf(node).crashed = diskFailed !== true;
-      events.down(node);
-      events.changed();
-      settle();
+    died,
+    left(fault, node) {
+      stateOf(node).downBy.add(fault);
+      stateOf(node).healStarts = 0;
+      died(node);
+      revive(node);
     },
-    revive(node) {
-      // A start that has just failed must still see that the node has crashed.
-      turns.take([node], (finish) => {
-        stateOf(node).crashed = false;
-        finish();
-        settle();
-      });
-    },
+    revive,
     ignoreNeedsOnce(targets) {
       for (const node of targets) stateOf(node).ignoresNeeds = true;
     },
@@ -115,6 +114,22 @@ export function createNodeKeeper(
     },
     heal: mover.heal,
   };
+
+  function died(node: NodeId, diskFailed?: true): void {
+    stateOf(node).crashed = diskFailed !== true;
+    events.down(node);
+    events.changed();
+    settle();
+  }
+
+  function revive(node: NodeId): void {
+    // A start that has just failed must still see that the node has crashed.
+    turns.take([node], (finish) => {
+      stateOf(node).crashed = false;
+      finish();
+      settle();
+    });
+  }
 
   function release(fault: string, done: () => void): void {
     const freed = nodes.filter((node) => {

@@ -4,6 +4,7 @@ import {
   defaultTiming,
   drawOrder,
   drawUnit,
+  type FaultSpec,
   heal,
   inject,
   type Ms,
@@ -21,6 +22,7 @@ import {
 import { takeAway } from '../scenarios/index.ts';
 import { allowedFaults, allowedNames, drawAt, roleIn } from './allowed-faults.ts';
 import { dials, type RunView } from './run-view.ts';
+import { FAILOVER_NODES_MIN } from './selection.ts';
 
 /** Scenarios act within a round trip of what they see. */
 const POLL_MS: Ms = 4;
@@ -33,7 +35,8 @@ const STALL_SHARE = 0.4;
 
 export class Replicas {
   readonly view: RunView;
-  readonly nodes: readonly NodeId[];
+  /** Those that held a replica at the last `findLeader`. */
+  nodes: readonly NodeId[];
   /** The shortest and the longest failover: as declared, or else as first observed. */
   shortMs: Ms;
   longMs: Ms;
@@ -71,6 +74,9 @@ export class Replicas {
    * writes stall. Each is held for less than a failover, so that it keeps its role.
    */
   *findLeader(): Script {
+    const replicas = this.#service.nodes.filter((node) => this.view.replicas.hasReplica(node));
+    // A node that has just started may not have found its replica yet.
+    if (replicas.length >= FAILOVER_NODES_MIN) this.nodes = replicas;
     const writers = this.#writers();
     this.hasUnseenFailover = false;
     this.#reportsLeaders ||= this.#reportedLeader() !== undefined;
@@ -118,7 +124,7 @@ export class Replicas {
     const leader = this.#reportedLeader();
     if (leader === undefined || !this.view.isUp(leader)) return nodes;
     if (nodes.includes(leader)) return nodes.length === 1 ? roleIn(this.#service, 'leader') : nodes;
-    return this.without(nodes).length === 1 ? roleIn(this.#service, 'followers') : nodes;
+    return nodes.length === this.#service.nodes.length - 1 ? roleIn(this.#service, 'followers') : nodes;
   }
 
   /** The callers of the service still reach these nodes, as clients do, so that they get what a deposed leader answers. */
@@ -165,7 +171,7 @@ export class Replicas {
     const spec = isWholeSystem
       ? fault.draw(view.plan.seed, key, nodes, this.#reportedLeader() !== undefined)
       : drawAt(this.#service, fault, view);
-    const id = yield* inject(spec, { forMs: this.drawMs(0.5, 2) });
+    const id = yield* inject(this.#aimedAtReplicas(spec), { forMs: this.drawMs(0.5, 2) });
     if (!restartsNodes(fault.kind) || this.#allowed.has('kill-all')) return;
     yield* awaitEnd(id);
     yield* this.settle();
@@ -249,6 +255,16 @@ export class Replicas {
 
   get reportsLeaders(): boolean {
     return this.#reportsLeaders;
+  }
+
+  /** A role may mean a node without a replica. */
+  #aimedAtReplicas(spec: FaultSpec): FaultSpec {
+    if (this.nodes.length === this.#service.nodes.length || 'from' in spec) return spec;
+    const { target = 'one' } = spec;
+    const role = typeof target === 'string' ? target.split('.').at(-1) : undefined;
+    if (role === 'follower') return { ...spec, target: [this.oneOf(this.without([this.leader()]))] };
+    if (role === 'one') return { ...spec, target: [this.oneOf(this.nodes)] };
+    return role === 'minority' ? { ...spec, target: this.minorityWith(this.oneOf(this.nodes)) } : spec;
   }
 
   #reportedLeader(): NodeId | undefined {

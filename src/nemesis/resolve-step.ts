@@ -28,6 +28,7 @@ import {
 } from './active-fault.ts';
 import { type ClusterFaultContext, createClusterFault, isControl } from './cluster-fault.ts';
 import type { LoadGate } from './load-gate.ts';
+import { createMemberFault } from './member-fault.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext } from './targets.ts';
 
@@ -66,6 +67,8 @@ function resolveNodeFault(step: NodeStep, order: number, context: ResolveContext
   if ('waitsFor' in resolution) return resolution;
   const struck = (step.kind === 'power-cut' ? context.cluster.poweredWith?.(resolution.ends) : undefined) ?? resolution.ends;
   if (struck.length === 0) return { impossible: `${describeTarget(step.target)} of ${context.nodes.length} nodes is nobody` };
+  if (context.faults[step.kind]?.purpose === 'membership' && struck.length > 1)
+    return { impossible: `${step.kind} takes one node out of the voters, not ${struck.length}` };
   return { struck, target: struck, fault: createOnNodes(step, order, struck, context) };
 }
 
@@ -103,8 +106,9 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
           { settings: begin.restartWith },
         );
       const { id, kind } = step;
-      if (isControl(begin))
-        return createClusterFault({ id, kind, order, targets: struck, timeoutMs }, begin, isControl(end) ? end : undefined, context);
+      const ofCluster = { id, kind, order, targets: struck, timeoutMs };
+      if (own.purpose === 'membership') return createMemberFault(ofCluster, struck[0] ?? '', own, context);
+      if (isControl(begin)) return createClusterFault(ofCluster, begin, isControl(end) ? end : undefined, context);
       return createServiceFault(`${id} (${kind})`, { begin, end: isControl(end) ? undefined : end, timeoutMs }, struck, context);
     }
     default:

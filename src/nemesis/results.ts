@@ -9,6 +9,7 @@ import {
   type ScenarioSelection,
   testOfScenarios,
 } from '../core/index.ts';
+import { causesFailovers } from '../scenarios/index.ts';
 import { kindsWithGoals } from './allowed-faults.ts';
 import { longerOutageGoals } from './profiles/depths.ts';
 import type { RunView } from './run-view.ts';
@@ -69,7 +70,7 @@ function finalStandings(own: ScenarioCase, run: RunView): Standing[] {
   try {
     const standings = own.standings();
     if (standings.length > 0 || (registration !== undefined && !view.isAlone)) return standings;
-    return [own.standingWithoutPlace(registration?.group === 'failover' ? whyNoFailover(run) : undefined)];
+    return [own.standingWithoutPlace(causesFailovers(registration) && run.clusters.length === 0 ? whyNoFailover(run) : undefined)];
   } catch (error) {
     if (registration !== undefined) throw error;
     return [own.standingWithoutPlace({ lack: messageOf(error), advice: 'Correct the scenario' })];

@@ -1,12 +1,13 @@
 /** What the runner and the executor can see of a run. Nothing here changes it. */
-import type { FaultReport, LinkTraffic, Ms, NodeActivity, NodeId, Plan, ResolvedSystem, ServicePlan } from '../core/index.ts';
+import type { FaultReport, LinkTraffic, Ms, NodeActivity, NodeId, Plan, ReplicaView, ResolvedSystem, ServicePlan } from '../core/index.ts';
 
 export interface RunView {
   /** The plan as it was given. */
   readonly plan: Plan;
   readonly system: ResolvedSystem;
   readonly activity: NodeActivity;
-  readonly counts: { readonly okDuringFaults: number };
+  readonly replicas: ReplicaView;
+  readonly counts: { readonly okDuringFaults: number; readonly okInSafety: number };
   /** The names of the services that promise to replace their leader. */
   readonly clusters: readonly string[];
   /** As in `FullScenarioView`. */

@@ -3,9 +3,11 @@
  * refuses wrong ones, and bounds the whole. The scenario never sees a command.
  */
 import {
+  atFullSpeed,
   awaitEnd,
   awaitWork,
   type Bound,
+  beginReadBack,
   type CorePlan,
   checkRecovery,
   chooseCore,
@@ -60,6 +62,9 @@ export interface CallResult {
   readonly faults: readonly string[];
   /** Those that it injected one by one with `inject`. Each must have an effect. */
   readonly essential: readonly string[];
+  /** The operations that have succeeded at full speed. */
+  readonly fullSpeedCount: number;
+  readonly advice: string | undefined;
   /** What was missing. Undefined if it has run to its end. */
   readonly lack: string | undefined;
   /** The service in which it has caused failovers. */
@@ -78,6 +83,7 @@ export class ScenarioCall {
   readonly #checks: ScenarioChecks;
   readonly #replicasOf: (serviceName: string) => Replicas;
   readonly #faults: string[] = [];
+  readonly #essential: string[] = [];
   readonly #endMs: Ms;
   /** The faults before these were not the scenario's own. */
   #firstStep: number;
@@ -85,6 +91,8 @@ export class ScenarioCall {
   /** The call of the context that the scenario must yield next. */
   #pending: { readonly name: string; readonly script: Script<unknown> } | undefined;
   #lack: string | undefined;
+  #advice: string | undefined;
+  #fullSpeedCount = 0;
 
   constructor({ scenario, view, checks }: Callee, replicasOf: (serviceName: string) => Replicas) {
     this.#scenario = scenario;
@@ -110,7 +118,14 @@ export class ScenarioCall {
       .steps()
       .slice(this.#firstStep)
       .map(({ id }) => id);
-    return { faults, essential: this.#faults, lack: this.#lack, replicas: this.#replicas };
+    return {
+      faults,
+      essential: this.#essential,
+      fullSpeedCount: this.#fullSpeedCount,
+      lack: this.#lack,
+      advice: this.#advice,
+      replicas: this.#replicas,
+    };
   }
 
   #start(place: ScenarioPlace): Generator<unknown, unknown, unknown> {
@@ -142,7 +157,12 @@ export class ScenarioCall {
     const { unexpected } = this.#checks;
     return {
       view: this.#view,
-      inject: (fault) => this.#call('inject', this.#inject(this.#checkedFault(fault))),
+      inject: (fault, options) => this.#call('inject', this.#inject(this.#checkedFault(fault), options?.mayBeIdle === true)),
+      atFullSpeed: (ms, operationsMax) => {
+        if (!this.#view.allowsFullSpeed) throw unexpected('`view.allowsFullSpeed`, because a rate of the user holds', false);
+        return this.#call('atFullSpeed', this.#atFullSpeed(this.#checkedDuration(ms), operationsMax));
+      },
+      readBack: () => this.#call('readBack', beginReadBack()),
       heal: (fault) => {
         if (!this.#faults.includes(fault?.id)) throw unexpected('a result of `yield* inject(...)` to heal', fault);
         return this.#call('heal', heal(fault.id));
@@ -165,8 +185,9 @@ export class ScenarioCall {
       awaitEnd: () => this.#call('awaitEnd', awaitEnd()),
       awaitWork: () => this.#call('awaitWork', awaitWork()),
       checkRecovery: () => this.#call('checkRecovery', checkRecovery()),
-      giveUp: (lack) => {
+      giveUp: (lack, advice) => {
         this.#lack = String(lack);
+        this.#advice = advice === undefined ? undefined : String(advice);
         return this.#call('giveUp', sleep(0) as Script<never>);
       },
       keepAway: (choice) => this.#call('keepAway', chooseCore(this.#checkedChoice(choice))),
@@ -237,13 +258,20 @@ export class ScenarioCall {
   }
 
   /** A fault whose target is a role begins only when a node has that role. */
-  *#inject(spec: FaultSpec): Script<InjectedFault> {
+  *#inject(spec: FaultSpec, mayBeIdle: boolean): Script<InjectedFault> {
     const { faultStarts } = this.#view.activity;
     const id = yield* inject(spec);
     this.#faults.push(id);
+    if (!mayBeIdle) this.#essential.push(id);
     const start = faultStarts.get(id);
     if (start === undefined) this.#lack = `${id} (${spec.kind}) did not begin`;
     return { id, nodes: [...(start?.targets ?? [])] };
+  }
+
+  *#atFullSpeed(ms: Ms, operationsMax: number): Script<number> {
+    const count = yield* atFullSpeed(ms, operationsMax);
+    this.#fullSpeedCount += count;
+    return count;
   }
 
   *#until<Value>(observe: () => Value | false | null | undefined, bound: Bound): Script<Value> {

@@ -17,7 +17,7 @@ import { adviceForTotalOutage, type Registration } from '../scenarios/index.ts';
 import type { Replicas } from './replicas.ts';
 import type { RunView } from './run-view.ts';
 import type { CallResult, ScenarioChecks } from './scenario-call.ts';
-import { hasTurn, type Obstacle } from './selection.ts';
+import { hasTurn, isLeftToAll, LEFT_TO_ALL, type Obstacle } from './selection.ts';
 
 const PLACES_MAX = 100;
 /** Evidence names at most this many faults one by one. */
@@ -86,6 +86,7 @@ export class ScenarioCase {
 
   /** What keeps the scenario from running at this place. */
   obstacleAt(place: ScenarioPlace): Obstacle | undefined {
+    if (isLeftToAll(this.view.plan, this.registration)) return LEFT_TO_ALL;
     const obstacle = this.#missingFaults() ?? this.#unmetNeed(nameOfPlace(place));
     if (obstacle !== undefined) return obstacle;
     return this.checks.guard('unavailable', () => {
@@ -123,6 +124,7 @@ export class ScenarioCase {
 
   #findPlaces(): readonly ScenarioPlace[] {
     const { scenario, view, checks } = this;
+    if (this.registration?.group === 'database' && view.plan.system.services !== undefined) return [];
     return checks.guard('places', () => {
       const places = scenario.places === undefined ? view.services : scenario.places(view);
       if (!Array.isArray(places) || (scenario.goal === undefined && places.length > PLACES_MAX)) {
@@ -189,7 +191,7 @@ export class ScenarioCase {
     }
     const { evidence, kind, attemptsMax = 0, required = false, ...text } = declared;
     const id = `${this.scenario.name}/${name}`;
-    const advice = this.#missingFaults()?.advice ?? text.advice;
+    const advice = (obstacle === LEFT_TO_ALL ? obstacle : this.#missingFaults())?.advice ?? text.advice;
     const own = goal(
       { id, ...text, required, ...(this.registration?.group !== 'coverage' && { advice }), ...this.#nameIfOfModule() },
       evidence,
@@ -210,16 +212,16 @@ export class ScenarioCase {
   /** It is not required, because whether an election goes the way that a scenario needs is partly chance. */
   #usualGoal(place: string, result: ScenarioResult): Goal {
     const { name } = this.scenario;
-    const isOfRun = result.place === undefined && this.registration !== undefined;
+    const isOfRun = (result.place === undefined || result.state === 'not-selected') && this.registration !== undefined;
     const text = {
-      id: `${name}/${isOfRun ? 'cluster' : place}`,
+      id: `${name}/${isOfRun && result.place === undefined ? 'cluster' : place}`,
       what: `the scenario ${name}${isOfRun ? '' : ` at ${place}`} is triggered`,
       test: testOfScenarios([name]),
       lack: describeMiss(result),
       required: false,
       advice: result.advice ?? 'Raise the time limit',
       ...(isOfRun ? { isShared: true as const } : { place }),
-      ...(result.advice === ADVICE_WITHOUT_STATUS && { hasRemedy: true as const }),
+      ...((result.advice === ADVICE_WITHOUT_STATUS || result.state === 'not-selected') && { hasRemedy: true as const }),
       ...this.#nameIfOfModule(),
     };
     return goal(text, result.state === 'tested' && result.detail);
@@ -245,7 +247,8 @@ export class ScenarioCase {
       const advice = obstacle?.advice ?? declared?.advice ?? this.#adviceAfter(last);
       return { ...common, state: 'not-triggered', detail: declared?.lack ?? this.#lackIn(last) ?? '', advice };
     }
-    if (obstacle !== undefined) return { ...common, state: 'unavailable', detail: obstacle.lack, advice: obstacle.advice };
+    const state = obstacle === LEFT_TO_ALL ? 'not-selected' : 'unavailable';
+    if (obstacle !== undefined) return { ...common, state, detail: obstacle.lack, advice: obstacle.advice };
     const { lack, advice } = this.#whyNoTurn(declared);
     return { ...common, state: 'no-time', detail: declared?.lack ?? lack, advice };
   }
@@ -264,8 +267,10 @@ export class ScenarioCase {
   }
 
   #evidenceIn(attempts: readonly Attempt[]): string | undefined {
-    const faults = attempts.find((attempt) => this.#lackIn(attempt) === undefined)?.result?.faults;
-    if (faults === undefined) return undefined;
+    const result = attempts.find((attempt) => this.#lackIn(attempt) === undefined)?.result;
+    if (result === undefined) return undefined;
+    const { faults, fullSpeedCount } = result;
+    if (faults.length === 0) return `${fullSpeedCount.toLocaleString('en-US')} operations at full speed`;
     return faults.length <= FAULTS_NAMED_MAX ? faults.join(', ') : `${faults.length} faults, from ${faults[0]} to ${faults.at(-1)}`;
   }
 
@@ -273,7 +278,7 @@ export class ScenarioCase {
   #lackIn({ result }: Attempt): string | undefined {
     if (result === undefined) return 'the faults ended before it had finished';
     if (result.lack !== undefined) return result.lack;
-    if (result.faults.length === 0) return 'it injected no fault';
+    if (result.faults.length === 0) return result.fullSpeedCount > 0 ? undefined : 'it injected no fault';
     const own = this.#options.run.reports().filter(({ id }) => result.faults.includes(id));
     const useless = own.filter(({ state }) => state === 'idle' || state === 'missing');
     const blamed = useless.find(({ id }) => useless.length === own.length || result.essential.includes(id));
@@ -281,6 +286,7 @@ export class ScenarioCase {
   }
 
   #adviceAfter({ result }: Attempt): string {
+    if (result?.advice !== undefined) return result.advice;
     if (result?.replicas === undefined) return 'See in the report what the nodes did meanwhile';
     const { reportsLeaders, longMs } = result.replicas;
     if (!reportsLeaders) return ADVICE_WITHOUT_STATUS;

@@ -23,15 +23,19 @@ import {
   pursuesGoals,
   type RecordedFault,
   type ResolvedSystem,
+  randomFaultsWith,
   restartsNodes,
   type ServicePlan,
   type ServiceView,
+  type SystemFaultView,
   serviceOf,
   stateUnder,
   whoServesWith,
+  worldNamed,
 } from '../core/index.ts';
 import { allowedFaults, allowedNames, declaredGoals, drawAt, hasFixedNodes, roleIn } from './allowed-faults.ts';
 import { dials, nameOf, type RunView } from './run-view.ts';
+import { isTask } from './schedules/maintenance.ts';
 
 export function createScenarioView(run: RunView): FullScenarioView {
   const { plan, system, activity } = run;
@@ -60,6 +64,10 @@ export function createScenarioView(run: RunView): FullScenarioView {
     isAlone: aims?.only !== undefined,
     hasFailovers: aims?.hasFailovers === true,
     pursuesGoals: pursuesGoals(plan),
+    allowsFullSpeed: aims?.allowsFullSpeed === true,
+    systemFaults: systemFaults(run),
+    replicas: run.replicas,
+    reportsSnapshots: () => run.replicas.countsSnapshots() || logsSnapshots(run),
     random: {
       integer: (from, to, ...key) => drawInteger(from, to, seed, ...key),
       item: (items, ...key) => drawItem(items, seed, ...key),
@@ -139,6 +147,18 @@ function chosenFaults(run: RunView): ChosenFault[] {
     isBurst: fault.isBurst === true,
     drawAt: (service) => drawAt(serviceNamed(service.name, run), fault, run),
   }));
+}
+
+function systemFaults({ plan, system }: RunView): SystemFaultView[] {
+  const { faults = {} } = system.catalog;
+  const isSuitable = (name: string): boolean => (randomFaultsWith(faults).get(name)?.minNodes ?? 1) <= plan.system.nodes.length;
+  return Object.entries(faults)
+    .filter(([name]) => isSuitable(name))
+    .map(([name, fault]) => ({ name, purpose: fault.purpose, target: fault.target ?? 'one', isTask: isTask(fault) }));
+}
+
+function logsSnapshots({ plan, system }: RunView): boolean {
+  return worldNamed(plan.world).realProcesses && system.services.some(({ observation }) => observation.snapshotPattern !== undefined);
 }
 
 function describeKind(kind: string, run: RunView): KindView {

@@ -3,6 +3,7 @@ import {
   declaresWhoServes,
   type Goal,
   goal,
+  isForScenarios,
   type Plan,
   type ScenarioResult,
   type ScenarioTurn,
@@ -36,10 +37,24 @@ export function whyNoFailover({ plan }: RunView): Obstacle {
 const ADVICE_FOR_GROUP =
   'For the scenarios, use the default faults and time limit, `nemesis: { scenarios: true }` in a suite, or --scenario all';
 
+export const LEFT_TO_ALL: Obstacle = {
+  lack: 'a default run leaves it out',
+  advice: 'For the other scenarios, use --scenario all or --budget',
+};
+
+/** Whether this is a scenario for databases that a default run only names. */
+export function isLeftToAll(plan: Plan, registration: Registration | undefined): boolean {
+  if (registration?.group !== 'database' || plan.aims?.databaseScenarios !== 'default' || turnsIn(plan) !== undefined) return false;
+  const { byDefault } = registration;
+  return byDefault === undefined || (byDefault === 'without failovers' && hasGroup(plan, 'failover'));
+}
+
 /** A module's scenario takes the name from one of ours. */
 export function selectedScenarios({ plan, system }: RunView): Registration[] {
-  if (turnsIn(plan) === undefined) return registry.filter(({ group }) => hasGroup(plan, group));
   const ofModule = new Set(system.catalog.scenarios?.map(({ name }) => name));
+  // The profiles call scenarios of the other groups themselves.
+  const isReplaced = ({ group, scenario }: Registration): boolean => group === 'database' && ofModule.has(scenario.name);
+  if (turnsIn(plan) === undefined) return registry.filter((each) => hasGroup(plan, each.group) && !isReplaced(each));
   return registry.filter(({ scenario: { name } }) => !ofModule.has(name) && hasTurn(plan, name));
 }
 
@@ -55,6 +70,7 @@ export function isAt({ place }: ScenarioTurn, placeName: string): boolean {
 /** The goals of coverage follow from the record, so a written schedule has them too. */
 export function hasGroup({ aims }: Plan, group: ScenarioGroup): boolean {
   if (group === 'failover') return aims?.hasFailovers === true;
+  if (group === 'database') return aims?.databaseScenarios !== undefined;
   return group === 'coverage' || aims?.outagesMs !== undefined;
 }
 
@@ -105,6 +121,10 @@ function suitableGroups({ plan, system, clusters }: RunView): SuitableGroup[] {
     groups.push({ ...failovers, obstacle: lacksPartitions ? withoutPartitions : leftOut });
   } else if (services === undefined && nodes.length >= FAILOVER_NODES_MIN && from !== undefined && !declaresWhoServes(system)) {
     groups.push({ ...failovers, obstacle: NO_FAILOVER });
+  }
+  if (services === undefined && hasGroup(plan, 'failover') && Object.values(system.catalog.faults ?? {}).some(isForScenarios)) {
+    const advice = 'For the scenarios for databases, name no faults, or use --scenario all';
+    groups.push({ group: 'database', title: 'the scenarios for databases', obstacle: { ...leftOut, advice } });
   }
   if (services !== undefined) groups.push({ group: 'application', title: 'the scenarios for applications', obstacle: leftOut });
   return groups;

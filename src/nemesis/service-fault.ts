@@ -176,7 +176,7 @@ interface Limits {
  * Asks whoever leads, and again after a failure, because leaders change. The error is the last one. `wasAsked`: a leader was asked for the
  * change and gave no answer. If there is nothing left to change then, the request had its effect.
  */
-function askLeader(
+export function askLeader(
   request: LeaderRequest,
   node: NodeId,
   limits: Limits,
@@ -217,6 +217,15 @@ const mistaken = 'change-failed';
  * itself has failed, and the checks of the healed cluster show it.
  */
 const leftToChecks: ReadonlySet<string | undefined> = new Set([leaderless, unchanged, refusedNow, tooLate]);
+
+export function hadNothingToChange(error: Error): boolean {
+  return codeOf(error) === unchanged;
+}
+
+/** Whether `change` of the module has thrown. */
+export function isMistake(error: Error): boolean {
+  return codeOf(error) === mistaken;
+}
 
 function codeOf(error: Error): string | undefined {
   return error instanceof FaultlineError ? error.code : undefined;

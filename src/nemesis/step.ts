@@ -16,6 +16,7 @@ import {
 } from '../core/index.ts';
 import type { Proof } from './active-fault.ts';
 import { beginAbsence, type LeaderAbsence, type Leadership, withLeaderProof } from './leadership.ts';
+import type { ReplicaReports } from './replica-reports.ts';
 import { type ResolveContext, type ResolvedStep, resolveStep } from './resolve-step.ts';
 import { isAddedTask } from './schedules/index.ts';
 import type { SeenOperations } from './seen-operations.ts';
@@ -29,6 +30,7 @@ export interface StepContext extends ResolveContext {
   /** Only for a drawn schedule on FUSE disks. */
   readonly seenOperations: SeenOperations | undefined;
   readonly leadership: Leadership;
+  readonly replicas: ReplicaReports;
   /** The longest time that a failover takes. */
   readonly failoverMaxMs: Ms;
   /** The system's name for an epoch. */

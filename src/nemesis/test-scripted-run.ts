@@ -25,6 +25,7 @@ import { scenarioChecks } from '../run/goals/scenario-checks.ts';
 import { raftSmokePlan } from '../run/plan/test-plan.ts';
 import { resolved } from '../system/test-resolve.ts';
 import { DecisionLog } from './decision-log.ts';
+import { ReplicaReports } from './replica-reports.ts';
 import { declaredStandings, judgeScenarios, type ScenarioVerdict } from './results.ts';
 import type { RunView, ServiceLink } from './run-view.ts';
 import { ScenarioRunner } from './runner.ts';
@@ -108,7 +109,8 @@ export class ScriptedRun {
       },
       clusters: plan.aims?.hasFailovers === true ? services.flatMap(({ name, hasLeader }) => (hasLeader ? name : [])) : [],
       isStuck: () => false,
-      counts: { okDuringFaults: 100 },
+      replicas: new ReplicaReports(),
+      counts: { okDuringFaults: 100, okInSafety: 100 },
       elapsedMs: () => this.nowMs,
       services: () => services,
       links: () => (setting.links ?? []).map((each) => ({ ...each, useCount: 1 + Math.floor(this.nowMs / each.gapMs) })),

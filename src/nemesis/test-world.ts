@@ -42,7 +42,11 @@ export interface TestWorld {
   /** Sets how long each later start of this node takes. */
   slowStart(node: NodeId, ms: Ms): void;
   /** Makes calls of this kind on the node fail. */
-  refuse(call: 'start' | 'kill' | 'pause' | 'resume' | 'power-cut' | 'skew' | 'disk' | 'wipe', node: NodeId, error: Error): void;
+  refuse(
+    call: 'start' | 'kill' | 'pause' | 'resume' | 'power-cut' | 'skew' | 'disk' | 'wipe' | 'rebuild',
+    node: NodeId,
+    error: Error,
+  ): void;
 }
 
 /** How long the world takes to carry out a call. */
@@ -116,6 +120,7 @@ export function createTestWorld(nodes: readonly NodeId[]): TestWorld {
     disk: (node, fault, rule, done) =>
       ask('disk', node, strikeMs, rule?.kind === 'rot' ? ['down'] : anyState, () => disks.apply(node, fault, rule), done),
     diskEffect: disks.effect,
+    rebuild: (node, done) => ask('rebuild', node, strikeMs, ['down'], () => {}, done),
     wipe: (node, done) => ask('wipe', node, strikeMs, ['down'], () => disks.wipe(node), done),
     lost: disks.lost,
     connect: () => ({ open: false, send: (_request, done) => done({ ok: false, error: 'refused' }), close: () => {} }),

@@ -23,21 +23,33 @@ import { longOutage } from './coverage/long-outage.ts';
 import { majorityServes } from './coverage/majority-serves.ts';
 import { recovery } from './coverage/recovery.ts';
 import { totalOutage } from './coverage/total-outage.ts';
+import { candidateRestarts, interruptedCompaction, unsyncedAck } from './database/crashes.ts';
+import { fullSpeed } from './database/full-speed.ts';
+import * as members from './database/members.ts';
+import * as snapshots from './database/snapshots.ts';
+import { systemFaults } from './database/system-faults.ts';
 
-/** The first two need `nemesis.scenarios` or a default run. Every run with generated faults has those for coverage. */
-export type ScenarioGroup = 'failover' | 'application' | 'coverage';
+/** The first three need `nemesis.scenarios` or a default run, and `database` also the default faults. Every run with generated faults has those for coverage. */
+export type ScenarioGroup = 'failover' | 'database' | 'application' | 'coverage';
 
 export interface Registration {
   readonly scenario: FullScenario<string | { readonly name: string }>;
   readonly group: ScenarioGroup;
-  /** `all` has it only for a system with `services`, or only for several nodes without them. */
-  readonly suits?: 'services' | 'nodes';
+  /** `all` has it only for a system with `services`, only for several nodes without them, or only for nodes that fail over. */
+  readonly suits?: 'services' | 'nodes' | 'replicas';
+  /** When a default run has this scenario for databases. The failovers have a power cut of their own. Default: never. */
+  readonly byDefault?: 'always' | 'without failovers';
   /** It ends a run, because a later election would repair a follower that it leaves behind. */
   readonly isClosing?: true;
   /** A run of this scenario alone has it once at each place, because a second time would show nothing more. */
   readonly isOnce?: true;
   /** Many correct systems fail it, so `all` does not add its fault to the defaults. */
   readonly isOnRequest?: true;
+}
+
+/** Whether it waits for elections, and so needs a cluster that fails over, and the time for that. */
+export function causesFailovers({ group, suits }: Partial<Registration> = {}): boolean {
+  return group === 'failover' || suits === 'replicas';
 }
 
 /**
@@ -59,6 +71,16 @@ export const registry: readonly Registration[] = [
   { scenario: logs.figureEight, group: 'failover' },
   { scenario: logs.thirdLeader, group: 'failover', isClosing: true },
   { scenario: logs.slowCatchUp, group: 'failover', isClosing: true },
+  { scenario: members.memberReturns, group: 'database', suits: 'replicas', byDefault: 'always' },
+  { scenario: members.changeInPartition, group: 'database', suits: 'replicas' },
+  { scenario: snapshots.snapshotCatchUp, group: 'database', suits: 'replicas', byDefault: 'always' },
+  { scenario: candidateRestarts, group: 'database', suits: 'replicas' },
+  { scenario: snapshots.snapshotRestart, group: 'database', suits: 'replicas' },
+  { scenario: interruptedCompaction, group: 'database' },
+  { scenario: snapshots.interruptedTransfer, group: 'database', suits: 'replicas' },
+  { scenario: unsyncedAck, group: 'database', byDefault: 'without failovers' },
+  { scenario: systemFaults, group: 'database' },
+  { scenario: fullSpeed, group: 'database', byDefault: 'always' },
   { scenario: resetStorm, group: 'coverage', suits: 'services' },
   { scenario: sleepingWorker, group: 'coverage', suits: 'services' },
   { scenario: repeatedKills, group: 'coverage', suits: 'services' },
@@ -93,7 +115,9 @@ export {
   dependencyDown,
   dependencyStall,
   eachNode,
+  fullSpeed,
   gracefulStop,
+  interruptedCompaction,
   majorityServes,
   repeatedKills,
   resetStorm,
@@ -102,5 +126,7 @@ export {
   sleepingWorker,
   splitReplies,
   startWithoutDependency,
+  systemFaults,
   truncatedReplies,
+  unsyncedAck,
 };

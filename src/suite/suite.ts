@@ -75,7 +75,7 @@ export interface SuiteEntry {
 }
 
 /** `pace`: the interval and the duration are the defaults of `--nemesis`, which follow `timing` but are not drawn. */
-export type OpenKey = 'pace' | 'nodes' | 'interval' | 'duration' | 'concurrency' | 'timeLimit' | 'faults' | 'minOkDuringFaults';
+export type OpenKey = 'pace' | 'nodes' | 'interval' | 'duration' | 'concurrency' | 'rate' | 'timeLimit' | 'faults' | 'minOkDuringFaults';
 
 /** `config` has only the settings of the suite; the system's own settings are the defaults. */
 export type EntrySystem = SystemPlan;
@@ -91,6 +91,8 @@ export type SuiteNemesis =
       readonly durationMs: Ms;
       /** A cluster gets the scenarios of failovers and of an outage of all nodes, as far as its promises go. Services get those for applications. */
       readonly hasScenarios?: true;
+      /** One run of a search has all scenarios in turn. */
+      readonly hasAllScenarios?: true;
       /** The entry runs this scenario alone. */
       readonly only?: ScenarioSelection;
     }

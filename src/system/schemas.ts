@@ -240,6 +240,7 @@ export const fault: Schema = checked<Partial<Record<keyof ServiceFault, unknown>
     isRestart(end) && [['end'], '{ restartWith } only in begin'],
     end !== undefined && isControl(begin) !== isControl(end) && [[], '{ control } in both begin and end, or in neither'],
     purpose === 'membership' && end === undefined && [['end'], 'what makes the node a voter again, since the purpose is membership'],
+    purpose !== undefined && isRestart(begin) && [['begin'], 'a request, a command or a function, since the fault has a purpose'],
     rebuildWith !== undefined && purpose !== 'membership' && [['rebuildWith'], "nothing, unless the fault has purpose: 'membership'"],
     rebuildWith !== undefined && isControl(begin) && [['rebuildWith'], 'nothing, because { control } calls cluster.rebuild(node) itself'],
   ],

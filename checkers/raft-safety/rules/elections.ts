@@ -96,6 +96,7 @@ export function electionSafety(context: RuleContext): Rule {
     const view = context.view(voter);
     if (view === undefined)
       return ledger.addBlindSpot(`${leader} counted a vote of ${voter} in term ${term}, and there is no trace of ${voter} at all`);
+    if (view.formerVotes.get(term)?.candidate === leader) return;
     const vote = view.promises.votes.get(term);
     if (vote?.candidate === leader || view.isPartial) return;
     if (vote === undefined && view.reachedTerm <= term && view.promises.acknowledgedTerm < term)

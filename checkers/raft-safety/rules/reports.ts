@@ -39,6 +39,7 @@ export function reportedEntries(context: RuleContext): Rule {
   const { ledger } = context;
   const facts = new Facts(context);
   const logs = new Map<NodeId, StoredLog>();
+  const boots = new Map<NodeId, number>();
   /** By term: the furthest commit, and the end of the log of its leader at the election. */
   const commits = new Map<number, Report>();
   const elections = new Map<number, Report>();
@@ -47,6 +48,8 @@ export function reportedEntries(context: RuleContext): Rule {
     events: ['boot', 'append', 'persist', 'truncate', 'commit', 'apply', 'lead'],
     before(event) {
       const location = locationOf(event);
+      if (context.rebuilds.liesBetween(event.node, boots.get(event.node) ?? 0, event.boot)) logs.delete(event.node);
+      boots.set(event.node, event.boot);
       const log = getOrInsert(logs, event.node, () => new StoredLog());
       if (event.event === 'boot') recover(event, log, location);
       if (event.event === 'append') report(entriesOf(event.firstIndex, event), location);

@@ -9,6 +9,7 @@ import {
   drawOrder,
   faultKindOf,
   fixedNodesOf,
+  isForScenarios,
   maxNodesOf,
   type Plan,
   type ResolvedSystem,
@@ -51,7 +52,8 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const only = kept.faults.only ?? deepFaults(system, support, nodes.length);
   if (isSeedOfScenarios(seed, support)) {
     const randomFaults = [...new Set([...nemesis.randomFaults, ...drawFurtherFaults(seed, only, support)])];
-    const plan = variedScenarios({ ...varied, nemesis: { ...nemesis, randomFaults } }, seed, kept, systems, world);
+    const extent = isSeedOfAllScenarios(seed, support) && { hasAllScenarios: true as const };
+    const plan = variedScenarios({ ...varied, nemesis: { ...nemesis, ...extent, randomFaults } }, seed, kept, systems, world);
     if (plan !== undefined) return resolvePlan(plan, systems);
   }
   // A few drawn faults may well meet nothing, and one such run must not leave a whole search undecided.
@@ -60,10 +62,11 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   return resolvePlan(swarmPlan(varied, seed, 'swarm', ofSwarm, systems, world), systems);
 }
 
-/** Undefined if the failover scenarios do not apply. Like a seed of a swarm, such a run leaves its open goals to the others. */
+/** Undefined if the run would have few of the scenarios. Like a seed of a swarm, such a run leaves its open goals to the others. */
 function variedScenarios(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): Plan | undefined {
   const plan = variedPlan(entry, seed, kept, systems, world);
-  return plan.aims?.hasFailovers === true ? { ...plan, aims: { ...plan.aims, overtimeMs: 0 } } : undefined;
+  const { aims } = plan;
+  return aims?.hasFailovers === true || aims?.databaseScenarios === 'all' ? { ...plan, aims: { ...aims, overtimeMs: 0 } } : undefined;
 }
 
 /** The plan of the entry. In simulation, its network, disks and clocks are drawn. */
@@ -80,6 +83,20 @@ export function isSeedOfScenarios(seed: number, { isSimulated }: Pick<FaultSuppo
   return isSimulated ? seed % 5 === 0 : seed % 3 !== 0;
 }
 
+/** Half of those seeds have every scenario, and every fault of the system. */
+function isSeedOfAllScenarios(seed: number, { isSimulated }: Pick<FaultSupport, 'isSimulated'>): boolean {
+  return isSimulated ? seed % 10 === 0 : seed % 3 === 1;
+}
+
+/** The seed for this round of a search, from 1. The next seed with all scenarios comes first, and the others follow in their order. */
+export function deepSeedOf(firstSeed: number, round: number, world: WorldName): number {
+  const support = { isSimulated: !worldNamed(world).realProcesses };
+  let distance = 1;
+  while (!isSeedOfAllScenarios(firstSeed + distance, support)) distance += 1;
+  if (round === 1) return firstSeed + distance;
+  return firstSeed + (round <= distance ? round - 1 : round);
+}
+
 function drawDeepNodeCount(seed: number, system: ResolvedSystem): number {
   return Math.min(drawFromTable(seed, 'nodes', nodeCounts), maxNodesOf(system));
 }
@@ -89,7 +106,8 @@ function deepFaults(system: ResolvedSystem, support: FaultSupport, nodeCount: nu
   const mayDamage = support.tolerates('kill') && system.services.every(({ promises }) => promises.tolerates !== undefined);
   return possibleRandomFaults(system.catalog.defaultFaults, support)
     .filter(([name, { minNodes }]) => minNodes <= nodeCount && (mayDamage || !damagesDisk(name, support)))
-    .map(([name]) => name);
+    .map(([name]) => name)
+    .filter((name) => !isForScenarios(support.faults[name]));
 }
 
 /** Some of these faults for a run of the scenarios. Those that only certain nodes may ever have are left to the swarm. */

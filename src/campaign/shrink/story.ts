@@ -265,6 +265,8 @@ function describeNemesis(event: NemesisEvent, plan: Plan, known: Known): string 
     case 'node-died':
       known.open.add(`death of ${String(value['node'])}`);
       return `${String(value['node'])} ends by itself: ${readable(String(value['how']))}`;
+    case 'node-rebuilt':
+      return `${String(value['node'])} is stopped, and its data is deleted`;
     case 'lag':
       return undefined;
     default:

@@ -6,6 +6,7 @@ import {
   defined,
   findSystem,
   fixedNodesOf,
+  isForScenarios,
   type Systems,
   type WorldName,
   worldFor,
@@ -30,7 +31,8 @@ export function withOpenDefaults(entry: SuiteEntry, flags: SubjectFlags): SuiteE
   if (entry.nemesis.kind !== 'random') return entry;
   const open = [...(entry.open ?? [])];
   open.push(flags.nemesis === undefined ? 'faults' : 'pace');
-  if (entry.nemesis.hasScenarios === true) open.push(...(['concurrency', 'timeLimit'] as const).filter((key) => flags[key] === undefined));
+  if (entry.nemesis.hasScenarios === true)
+    open.push(...(['concurrency', 'rate', 'timeLimit'] as const).filter((key) => flags[key] === undefined));
   return { ...entry, open };
 }
 
@@ -65,7 +67,7 @@ export function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: W
   const support = faultSupport(system, worldFor(system, world), { ...system.config, ...entry.system.config });
   const { defaultFaults } = system.catalog;
   const possible = possibleRandomFaults(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
-  const suitable = new Set(possible.map(([name]) => name));
+  const suitable = new Set(possible.map(([name]) => name).filter((name) => !isForScenarios(support.faults[name])));
   // In namespaces, a reset would send all connections of a cluster through proxies.
   if (defaultFaults === undefined && worldNamed(worldFor(system, world)).privateNamespaces && fixedNodesOf(system) === undefined)
     suitable.delete('reset');

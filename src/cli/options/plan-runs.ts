@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
   baselineFileOf,
+  deepSeedOf,
   definitionOf,
   drawDeepPlan,
   drawLocalPlan,
@@ -152,7 +153,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     suite: subject.name,
     ...defined({ file: subject.file }),
     runs: jobs.map(runOf),
-    ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, flags, runOf) }),
+    ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, flags, world, runOf) }),
     gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, world) }),
     newBaselines,
     world,
@@ -178,13 +179,18 @@ function isSearched(entry: SuiteEntry): boolean {
 }
 
 /** The rest of a budget: the entries take turns, each with its next seed. Those with scenarios go deeper instead of repeating. */
-function* furtherRuns(first: readonly Job[], flags: RunFlags, runOf: (job: Job) => PlannedRun): Generator<PlannedRun, void> {
+function* furtherRuns(
+  first: readonly Job[],
+  flags: RunFlags,
+  world: WorldName,
+  runOf: (job: Job) => PlannedRun,
+): Generator<PlannedRun, void> {
   const searched = first.filter(({ entry }) => isSearched(entry));
   const rounds = searched.length === 0 ? 0 : (RUNS_MAX - first.length) / searched.length;
   for (let round = 1; round <= rounds; round += 1) {
     for (const { entry, seed } of searched) {
       const goesDeeper = hasScenarios(entry) && flags.explore === undefined && onlyScenarioOf(entry) === undefined;
-      yield runOf({ entry, seed: seed + round, ...(goesDeeper && { explore: 'deep' }) });
+      yield runOf(goesDeeper ? { entry, seed: deepSeedOf(seed, round, world), explore: 'deep' } : { entry, seed: seed + round });
     }
   }
 }

@@ -178,9 +178,14 @@ export class SimulatedDisk {
   }
 
   wipe(): void {
+    this.erase();
+    this.damage = 'its disk is gone';
+  }
+
+  /** Deletes all files. The disk goes on working. */
+  erase(): void {
     this.#files.clear();
     this.#byName.clear();
-    this.damage = 'its disk is gone';
     this.#record('damage', '*', 0);
   }
 

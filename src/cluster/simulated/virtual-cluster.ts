@@ -36,6 +36,7 @@ interface VirtualNode {
     apply(fault: string, rule: DiskRule | undefined): void;
     tally(fault: string): DiskTally;
     read(file: string): Uint8Array | undefined;
+    erase(): void;
   };
   stop(done: () => void): void;
   pause(): void;
@@ -64,6 +65,11 @@ export class VirtualCluster<Node extends VirtualNode> {
     const member = this.members.get(node);
     if (member === undefined) throw unknownNode(node, this.nodes);
     return member;
+  }
+
+  /** Deletes the data of a node that is down. */
+  erase(node: NodeId): void {
+    this.at(node).disk.erase();
   }
 
   died(death: NodeDeath): void {
@@ -127,6 +133,11 @@ export class VirtualCluster<Node extends VirtualNode> {
           if (this.at(node).state !== 'down')
             return done(new FaultlineError('node-running', `The disk of ${node} is taken away only while it is down.`));
           this.at(node).wipe();
+          done();
+        }),
+      rebuild: (node, done) =>
+        void loop.soon(() => {
+          this.erase(node);
           done();
         }),
       lost: (node) => this.at(node).lost,

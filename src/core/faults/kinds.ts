@@ -109,14 +109,26 @@ export function liesIn(faults: SystemFaults = {}): string[] {
   return Object.keys(faults).filter((name) => faults[name]?.liarsMax !== undefined);
 }
 
+/** Whether only the scenarios that need the fault inject it, unless the user names it. */
+export function isForScenarios(fault: ServiceFault | undefined): boolean {
+  return fault?.purpose === 'snapshot' || fault?.purpose === 'membership';
+}
+
+export function isInstantFault({ isInstant, purpose, end }: ServiceFault): boolean {
+  return isInstant ?? (purpose !== undefined && end === undefined);
+}
+
 function describeServiceFault(name: string, fault: ServiceFault): AnyFault {
-  const { description, about, isolates, isInstant, target = 'one', minNodes = 1 } = fault;
+  const { description, about, purpose, target = 'one', minNodes = purpose === 'membership' ? 3 : 1 } = fault;
+  const isolates = fault.isolates ?? purpose === 'membership';
+  const isInstant = isInstantFault(fault);
   const draw = (seed: number, id: string, nodes: readonly NodeId[]) => {
     if (fault.liarsMax === undefined) return { kind: name, target } as unknown as FaultSpec;
     const liars = drawOrder(nodes, seed, 'liars').slice(0, fault.liarsMax(nodes.length));
     return { kind: name, target: liars.length === 0 ? [] : [drawItem(liars, seed, 'liar', id)] } as unknown as FaultSpec;
   };
   const { property = description, broken = '', proof = '', cannotSee = '', from = '' } = about ?? {};
+  const drawn = isolates === true ? hard(description, minNodes, draw) : soft(description, draw, minNodes);
   return {
     family: { title: name, about: { property, broken, proof, cannotSee, from } },
     does: description,
@@ -125,7 +137,7 @@ function describeServiceFault(name: string, fault: ServiceFault): AnyFault {
     acts: { on: 'services' },
     ...(isolates === true ? { isolates } : {}),
     ...(isInstant === true ? { isInstant } : {}),
-    drawn: { [name]: isolates === true ? hard(description, minNodes, draw) : soft(description, draw, minNodes) },
+    drawn: { [name]: isForScenarios(fault) ? { ...drawn, isOnRequest: true } : drawn },
   };
 }
 

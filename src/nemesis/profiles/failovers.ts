@@ -3,6 +3,7 @@ import { checkRecovery, formatSeconds, type Ms, restartsNodes, type Script, type
 import type { Replicas } from '../replicas.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import type { ScenarioCase } from '../scenario-case.ts';
+import { databaseRound } from './databases.ts';
 
 /** The time for the closing scenarios, in the longest failovers, and at most as a share of the time limit. */
 const CLOSING_FAILOVERS = 4;
@@ -23,14 +24,19 @@ export function* failoverRounds(runner: ScenarioRunner, service: ServiceView): S
 
   if (!(yield* runner.awaitStart(() => view.activity.acknowledgedAtMs.size > 0))) return;
   if (!(yield* runner.settle(cluster))) return noteEnd(runner);
+  // A search begins with a default run, so here those scenarios come first that such a run lacks.
+  const hasAll = view.plan.aims?.databaseScenarios === 'all';
+  if (hasAll && !(yield* databaseRound(runner))) return noteEnd(runner);
   for (let roundCount = 0; hasTime(); roundCount += 1) {
     for (const each of roundCount === 0 ? firstRound(round, cluster, runner) : laterRound(round, cluster)) {
-      if (!hasTime() || each.obstacleAt(service) !== undefined) continue;
+      const isDue = hasTime() || (hasAll && roundCount === 0);
+      if (!isDue || each.obstacleAt(service) !== undefined) continue;
       const options = roundCount > 0 ? { prelude: vary(cluster, runner) } : {};
       if (!(yield* runner.play(each.scenario, service, options))) return noteEnd(runner);
       yield* runner.keepPace();
     }
   }
+  if (!hasAll && !(yield* databaseRound(runner))) return noteEnd(runner);
   for (const each of all.filter((closing) => !round.includes(closing))) {
     if (each.obstacleAt(service) === undefined && !(yield* runner.play(each.scenario, service))) return;
   }

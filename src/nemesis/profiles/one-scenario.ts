@@ -3,6 +3,7 @@
  * may name the place, and other scenarios that come before each repeat.
  */
 import { checkRecovery, type Ms, restartsNodes, type ScenarioTurn, type Script, sleep, waitFor } from '../../core/index.ts';
+import { causesFailovers } from '../../scenarios/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import { nameOfPlace, type ScenarioCase } from '../scenario-case.ts';
 import { isAt } from '../selection.ts';
@@ -19,13 +20,14 @@ export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTur
   const round = turns.flatMap((turn) => cases.filter(({ scenario }) => scenario.name === turn.name).map((own) => ({ turn, own })));
   const last = round.at(-1)?.own;
   if (last === undefined) return;
-  const needsWrites = cases.some(({ registration }) => registration?.group === 'failover') && view.clusters.length > 0;
+  const needsWrites = cases.some(({ registration }) => causesFailovers(registration)) && view.clusters.length > 0;
   if (!(yield* runner.awaitStart(() => (needsWrites ? view.activity.writes.size > 0 : view.activity.isLoaded)))) return;
   yield* sleep(CALM_MS);
   yield* waitFor(() => cases.every((own) => own.openPlaces().length > 0), { ms: PLACES_WAIT_MS });
 
   for (let roundCount = 0; ; roundCount += 1) {
     const faultCount = view.steps().length;
+    const attemptCount = last.attempts.length;
     for (const { turn, own } of round) {
       for (const place of own.openPlaces().filter((each) => isAt(turn, nameOfPlace(each)))) {
         if (run.hasViolation() || (roundCount > 0 && !wantsRepeat(runner, last, roundCount))) return;
@@ -35,7 +37,8 @@ export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTur
         yield* runner.keepPace();
       }
     }
-    if (last.registration?.isOnce === true || view.steps().length === faultCount) return;
+    const hasActed = view.steps().length > faultCount || (last.attempts[attemptCount]?.result?.fullSpeedCount ?? 0) > 0;
+    if (last.registration?.isOnce === true || !hasActed) return;
   }
 }
 

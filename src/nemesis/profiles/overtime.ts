@@ -1,10 +1,12 @@
 /** After the time limit: the scenarios that have had no turn, like those of the module, and then those whose goals are still open. */
-import { awaitWork, checkRecovery, type Ms, restartsNodes, type Script, sleep } from '../../core/index.ts';
+import { awaitWork, checkRecovery, type Ms, restartsNodes, type Script, sleep, waitFor } from '../../core/index.ts';
 import { eachNode, majorityServes } from '../../scenarios/index.ts';
 import { onlyWhile, withSchedule } from '../combinators.ts';
 import { declaredStandings } from '../results.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import { nameOfPlace, type ScenarioCase, type Standing } from '../scenario-case.ts';
+import { hasGroup } from '../selection.ts';
+import { databaseRound } from './databases.ts';
 import { loadDuringFaults } from './load-during-faults.ts';
 
 export class Overtime {
@@ -19,6 +21,7 @@ export class Overtime {
     const runner = this.#runner;
     const { view, run } = runner;
     yield* sleep(runner.endMs - view.nowMs());
+    if (hasGroup(run.plan, 'database') && !view.hasFailovers) yield* onlyWhile(() => this.#wantsFault(), this.#afterDrawnFaults());
     for (const each of runner.cases.filter(hasTurnHere)) {
       yield* this.postponedBy(onlyWhile(() => this.#wantsFault(), this.#onceAtEachPlace(each)));
     }
@@ -39,6 +42,14 @@ export class Overtime {
     const fromMs = view.nowMs();
     yield* script;
     this.#postponedMs += view.nowMs() - fromMs;
+  }
+
+  *#afterDrawnFaults(): Script {
+    const { run } = this.#runner;
+    const { convergenceMs, readyTimeoutMs } = run.plan.phases;
+    const haveEnded = (): boolean => run.reports().every(({ beganAtMs, endedAtMs }) => beganAtMs === undefined || endedAtMs !== undefined);
+    if (!run.activity.isLoaded || !(yield* waitFor(haveEnded, { ms: convergenceMs + readyTimeoutMs }))) return;
+    yield* databaseRound(this.#runner);
   }
 
   *#onceAtEachPlace(own: ScenarioCase): Script {
@@ -90,7 +101,9 @@ export class Overtime {
   }
 }
 
-/** The failovers have their rounds, and one of ours that declares a goal says there how often to attempt it. */
+/** The failovers and the scenarios for databases have their rounds, and one of ours that declares a goal says there how often to attempt it. */
 function hasTurnHere({ registration, scenario }: ScenarioCase): boolean {
-  return registration === undefined || (registration.group !== 'failover' && scenario.goal === undefined);
+  return (
+    registration === undefined || (registration.group !== 'failover' && registration.group !== 'database' && scenario.goal === undefined)
+  );
 }

@@ -10,6 +10,7 @@ import {
   type FaultStep,
   faultKindOf,
   fromSteps,
+  isInstantFault,
   type Ms,
   type Schedule,
   type Script,
@@ -60,8 +61,8 @@ export function isAddedTask({ id }: FaultStep): boolean {
 }
 
 /** One request that any node carries out. */
-function isTask(fault: ServiceFault | undefined): boolean {
-  return fault?.isInstant === true && fault.target === undefined && !isControl(fault.begin) && !isByLeader(fault.begin);
+export function isTask(fault: ServiceFault | undefined): boolean {
+  return fault !== undefined && isInstantFault(fault) && fault.target === undefined && !isControl(fault.begin) && !isByLeader(fault.begin);
 }
 
 function canMeetTask(step: FaultStep): boolean {

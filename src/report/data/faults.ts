@@ -58,6 +58,9 @@ export class NemesisCollector {
       case 'node-died':
         this.deaths.push({ node: text(value['node']), atMs, how: text(value['how']) });
         break;
+      case 'node-rebuilt':
+        // The effect of its fault names it.
+        break;
       default:
         // A history written by another build may contain unknown events; they are not drawn.
         event.f satisfies never;

@@ -201,6 +201,9 @@ function* faultTracks({ history }: ExportSource, _options: ExportOptions): Gener
       case 'node-died':
         yield { ph: 'i', s: 't', ...deathTrack, cat: 'death', name: shown(`${String(value['node'])} ended`), ts: us, args: {} };
         break;
+      case 'node-rebuilt':
+        yield { ph: 'i', s: 't', ...deathTrack, cat: 'death', name: shown(`${String(value['node'])} was emptied`), ts: us, args: {} };
+        break;
       default:
         event satisfies never;
     }

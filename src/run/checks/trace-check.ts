@@ -9,6 +9,7 @@ import {
   type Link,
   type NodeId,
   type Plan,
+  Rebuilds,
   type ResolvedSystem,
   type SentFrame,
   sameJson,
@@ -48,6 +49,7 @@ const SEEDS_PER_FILE = 10;
  * node, because reading all of them would slow down a campaign of many seeds.
  */
 export class TraceCheck {
+  readonly rebuilds: Rebuilds = new Rebuilds();
   readonly #options: TraceCheckOptions;
   readonly #isSimulated: boolean;
   /** The nodes whose files are compared. */
@@ -75,7 +77,10 @@ export class TraceCheck {
     const isOfFile = name === 'persist' || name === 'replace';
     if (this.#isSimulated && !isOfFile) return;
     const node = this.#of(event.node);
-    if (isOfFile && this.#owners.has(event.node)) node.fileOf(event)?.take(event);
+    if (isOfFile && this.#owners.has(event.node)) {
+      this.#forgetDeletedFiles(event.node, event.boot);
+      node.fileOf(event)?.take(event);
+    }
     if (this.#isSimulated) return;
     const number = numberOf(event);
     const message = node.messages.get(number);
@@ -112,6 +117,7 @@ export class TraceCheck {
     for (const [name, node] of this.#nodes) {
       const { describeFile } = serviceOf(system, name).observation;
       if (describeFile === undefined) continue;
+      this.#forgetDeletedFiles(name, Number.POSITIVE_INFINITY);
       for (const [file, { records }] of node.files) {
         if (node.hasGap || records.length === 0) continue;
         const bytes = read(name, file);
@@ -135,6 +141,12 @@ export class TraceCheck {
     if (findings.length === 0) return { verdict: 'valid', findings, counts };
     const reason = 'what a node said about itself is false, so checkers that read its trace prove nothing about this run';
     return { verdict: 'invalid', reason, findings, counts };
+  }
+
+  #forgetDeletedFiles(name: NodeId, boot: number): void {
+    const node = this.#of(name);
+    if (this.rebuilds.liesBetween(name, node.bootOfFiles, boot)) node.files.clear();
+    node.bootOfFiles = boot;
   }
 
   #compare(node: NodeStatements, message: Message, event: TraceEvent | undefined): void {
@@ -172,6 +184,8 @@ class NodeStatements {
   readonly sends = new Map<number, TraceEvent>();
   /** No `send` event up to this number is waiting any more, even if its message has not been seen. */
   givenUp = 0;
+  /** The last boot that has said something about `files`. */
+  bootOfFiles = 0;
   readonly files = new Map<string, DurableRecords>();
 
   fileOf({ file }: TraceEvent): DurableRecords | undefined {

@@ -147,7 +147,7 @@ interface ThreadOptions extends ClientRules {
   /** Only for the load. Probes keep to keys of their own, on which no abandoned transaction of the load holds a lock. */
   readonly sharedKeys?: SharedKeys | undefined;
   /** May hold back the next operation of the load. */
-  readonly loadGate?: { pass(node: NodeId, proceed: () => void): void } | undefined;
+  readonly loadGate?: { readonly isAtFullSpeed?: boolean; pass(node: NodeId, proceed: () => void): void } | undefined;
   readonly readBack?: ReadBack | undefined;
   /** Writes an attempt that was not answered `ok` to notes.jsonl. */
   readonly note: (note: { readonly [field: string]: Json }) => void;

@@ -39,6 +39,7 @@ interface LoadOptions {
   readonly role?: ClientRole | undefined;
   readonly keyPool?: KeyPool;
   readonly sharedKeys?: SharedKeys | undefined;
+  readonly loadGate?: { readonly isAtFullSpeed?: boolean } | undefined;
 }
 
 /** Uses the plan's script if there is one, otherwise operations that the workload draws. */
@@ -108,7 +109,7 @@ class DrawnLoad implements LoadSource {
 
   #gap(): Ms {
     const { ratePerSecond, concurrency } = this.#options.load;
-    return ratePerSecond === 0 ? 0 : (concurrency * 1000) / ratePerSecond;
+    return ratePerSecond === 0 || this.#options.loadGate?.isAtFullSpeed === true ? 0 : (concurrency * 1000) / ratePerSecond;
   }
 }
 

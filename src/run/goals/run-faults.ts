@@ -4,6 +4,7 @@ import {
   type Done,
   type FaultReport,
   fromSteps,
+  type Goal,
   type Ms,
   type NodeId,
   openGoals,
@@ -21,6 +22,7 @@ import {
   Executor,
   type ExecutorOptions,
   judgeScenarios,
+  type MissingVoter,
   type RunView,
   ScenarioRunner,
   type ScenarioVerdict,
@@ -30,6 +32,7 @@ import { faultSupport } from '../plan/expand.ts';
 import { durabilityOf, servicesThatFailOver } from '../plan/scenarios.ts';
 import type { Activity } from './activity.ts';
 import { unseenLinkGoals } from './cluster-goals.ts';
+import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { lastingServicesOf, linksInUse } from './places.ts';
 import { scenarioChecks } from './scenario-checks.ts';
@@ -81,7 +84,7 @@ export class RunFaults {
 
   /** Whether a node has not recovered from a fault, so that the final checks must see it as it is. */
   get isStuck(): boolean {
-    return this.#executor.stuckNodes !== undefined;
+    return this.#executor.stuckNodes !== undefined || this.#options.nemesis.missingVoters().length > 0;
   }
 
   /** The scenario that runs now. */
@@ -124,7 +127,7 @@ export class RunFaults {
     const { plan, sentCount } = this.#options;
     this.#final = { faults, core };
     const { results, remarks, goals: ofScenarios } = judgeScenarios(this.#runner);
-    const goals = [...ofScenarios];
+    const goals = [...this.#options.nemesis.missingVoters().map(returnGoal), ...ofScenarios];
     const script = requiredScriptOf(plan);
     if (script !== undefined) goals.push(sentGoal(script.length, script.length - sentCount()));
     if (plan.aims?.only === undefined) goals.push(...unseenLinkGoals(plan));
@@ -154,6 +157,7 @@ export class RunFaults {
       plan,
       system,
       activity,
+      replicas: nemesis.replicas,
       counts,
       clusters: servicesThatFailOver({ system, config, nodes, services, workload, support }),
       isDurable: durabilityOf(system, plan),
@@ -203,6 +207,17 @@ export class RunFaults {
       leftMs -= owedMs;
     }
   }
+}
+
+/** Nothing was asked of such a node since, so the run cannot pass. */
+function returnGoal({ node, reason }: MissingVoter): Goal {
+  const text = {
+    what: `${node} votes again after its removal`,
+    test: 'the return of a removed member',
+    lack: `${node} was not added to the voters again: ${reason}`,
+    advice: "See the nodes' logs and `end` of the fault. If it only needs more than a minute, give the fault a `timeoutMs`",
+  };
+  return goal(text, false);
 }
 
 function outcomeOf(core: CoreResult | undefined): ReturnType<RunView['coreOutcome']> {

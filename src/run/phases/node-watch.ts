@@ -69,6 +69,8 @@ export class NodeWatch {
   readonly #gaveUp = new Map<string, string>();
   readonly #revivedAtMs = new Map<NodeId, Ms>();
   readonly #halted = new Set<NodeId>();
+  /** The nodes that have exited after their removal from the voters. */
+  readonly #removed = new Set<NodeId>();
   readonly #unstarted = new Set<NodeId>();
   /** The deaths, after a fault, of programs that may be meant to run only once. */
   readonly #ofPossibleJobs = new Set<NodeDeath>();
@@ -87,7 +89,8 @@ export class NodeWatch {
   /** The nodes that are expected to serve once every fault has ended. */
   fitNodes(): NodeId[] {
     const { plan, cluster } = this.#options;
-    return plan.system.nodes.filter((node) => cluster.lost(node) === undefined && !this.late.isGone(node));
+    const removed = this.#nemesis.missingVoters().map(({ node }) => node);
+    return plan.system.nodes.filter((node) => cluster.lost(node) === undefined && !this.late.isGone(node) && !removed.includes(node));
   }
 
   observer(isSettingUp: () => boolean, failed: (error: Error) => void): ClusterObserver {
@@ -103,6 +106,7 @@ export class NodeWatch {
       },
       died: (death) => {
         if (!this.#isJudging) return this.#nemesis.died(death.node, death.diskFailed);
+        if (this.#nemesis.acceptsExit(death)) return void this.#removed.add(death.node);
         // Many programs exit if they cannot connect at their start. The node must start once the faults have ended.
         const isStarting = death.isStarting === true || this.#isWorkerStarting(death.node);
         const outage = this.#hasNewOutage(death.node) ? this.#outages.causeOf(death) : undefined;
@@ -123,7 +127,7 @@ export class NodeWatch {
         else if (crash !== undefined && !isStarting && this.#isKnownCrash(crash)) this.#reviveAfterCrash(death.node);
       },
       late: (start) => {
-        if (this.#isJudging) this.late.add(start, this.#nemesis.reports(), this.deaths);
+        if (this.#isJudging && !this.#nemesis.mayBeRemoved(start.node)) this.late.add(start, this.#nemesis.reports(), this.deaths);
       },
     };
   }
@@ -225,7 +229,8 @@ export class NodeWatch {
 
   /** Reads the status of nodes until `stopPolling`, for a system without a trace. */
   pollStatuses(): void {
-    const { plan, system } = this.#options;
+    const { plan, cluster, system } = this.#options;
+    watchSnapshotLines(cluster, system, () => this.#nemesis.replicas.loggedSnapshot());
     if (!readsStatus(system)) return;
     const { nodes } = plan.system;
     const { statusIntervalMs } = plan.phases;
@@ -285,6 +290,9 @@ export class NodeWatch {
     const others = [
       ...[...unfinished].map((node) => `${node} never finished, so it counts as a worker; if it runs once, give it \`job: true\``),
       ...this.#gaveUp.values(),
+      ...(this.#removed.size === 0
+        ? []
+        : [`${[...this.#removed].join(', ')} exited after being removed from the voters, which is no violation`]),
       ...[...this.#unstarted].map((node) => `${node} exited while it started during the faults, which is no violation`),
       ...[...this.#halted].map((node) => `${node} halted after a fault had made the disk fail and needed a restart, which is no violation`),
     ];
@@ -310,6 +318,15 @@ export class NodeWatch {
     this.#nemesis.observe(observation);
     this.#options.observed(observation);
   }
+}
+
+/** Calls `logged` for each line that matches the `snapshotPattern` of its node. */
+export function watchSnapshotLines(cluster: Cluster, system: ResolvedSystem, logged: () => void): void {
+  if (system.services.every(({ observation }) => observation.snapshotPattern === undefined)) return;
+  cluster.watchLogs?.((node, line) => {
+    const { snapshotPattern } = serviceOf(system, node).observation;
+    if (snapshotPattern !== undefined && line.search(snapshotPattern) >= 0) logged();
+  });
 }
 
 /** A worker counts as ready at once. If it exits before the load, it has failed to start, like a server that never listens. */

@@ -454,7 +454,7 @@ class Phases implements RunPhases {
     const { plan, cluster, recorder } = this.#options;
     // If a node is not ready yet, the core phase is skipped: the node is started again after every fault has ended, and only that start counts.
     const isWhole = coreNodes(plan.system.nodes, core).every((node) => cluster.state(node) === 'up' || cluster.lost(node) !== undefined);
-    if (!isWhole) return this.#heal();
+    if (!isWhole || this.#faults.isStuck) return this.#heal();
     const elections = () => this.#watch.elections;
     const check = {
       ...this.#options,

@@ -32,7 +32,7 @@ interface FaultsRequest {
 
 /** All faults of a system with services are added during its run, because they depend on the links that it uses. */
 export function faultsOf(
-  { nemesis, open, system: { nodes } }: SuiteEntry,
+  { nemesis, open, load, hasOldBaseline, system: { nodes } }: SuiteEntry,
   request: FaultsRequest,
 ): Pick<Plan, 'faults' | 'faultsDrawn' | 'aims'> {
   if (nemesis.kind !== 'random') return { faults: nemesis.kind === 'none' ? [] : nemesis.steps };
@@ -46,7 +46,11 @@ export function faultsOf(
   const isQuick = !isAlone && request.safetyMs < (request.services === undefined ? FULL_RUN_MS.ofCluster : FULL_RUN_MS.ofServices);
   const overtimeMs = isQuick ? 0 : overtimeMsOf(request);
   const hasScenarios = nemesis.hasScenarios === true && !isPaced && !isQuick;
-  const ofScenarios = hasScenarios ? scenarioAimsOf({ ...schedule, only, hasDefaultFaults: open?.includes('faults') === true }) : {};
+  const hasDefaultFaults = open?.includes('faults') === true;
+  const extent = nemesis.hasAllScenarios === true ? 'all' : 'default';
+  const databaseScenarios = isAlone || (hasDefaultFaults && hasOldBaseline !== true) ? extent : undefined;
+  const allowsFullSpeed = open?.includes('rate') === true || (load.ratePerSecond ?? 0) === 0;
+  const ofScenarios = hasScenarios ? scenarioAimsOf({ ...schedule, only, hasDefaultFaults, databaseScenarios, allowsFullSpeed }) : {};
   const isDrawn = request.services === undefined && ofScenarios.hasFailovers !== true && !isAlone;
   return {
     faults: isDrawn ? unroll(script) : [],

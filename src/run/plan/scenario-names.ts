@@ -1,7 +1,7 @@
 /** The scenarios that a user can select for a system. A module's scenario takes the name from one of ours. */
 import { badInput, didYouMean, fixedNodesOf, type NodeId, type ResolvedSystem } from '../../core/index.ts';
 import { FAILOVER_NODES_MIN } from '../../nemesis/index.ts';
-import { type Registration, registry } from '../../scenarios/index.ts';
+import { type Registration, registry, systemFaults } from '../../scenarios/index.ts';
 
 export function scenarioNamesOf(system: ResolvedSystem): string[] {
   return namesWith(registry, system);
@@ -14,7 +14,9 @@ export function scenariosOfAll(system: ResolvedSystem, nodes: readonly NodeId[])
     const mayBeReplicated = !hasServices || layout.hasLeader || promises.whoServes !== undefined;
     return mayBeReplicated && (layout.nodes ?? nodes).length >= FAILOVER_NODES_MIN;
   });
-  const isSuitable = ({ group, suits }: Registration): boolean => {
+  const isSuitable = ({ scenario, group, suits }: Registration): boolean => {
+    if (scenario === systemFaults && Object.keys(system.catalog.faults ?? {}).length === 0) return false;
+    if (group === 'database') return !hasServices && (suits === undefined || hasReplicas);
     if (group === 'failover') return hasReplicas;
     if (group === 'application' || suits === 'services') return hasServices;
     return suits === undefined || (!hasServices && nodes.length > 1);

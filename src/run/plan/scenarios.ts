@@ -21,9 +21,10 @@ import {
   whoServesWith,
 } from '../../core/index.ts';
 import { FAILOVER_NODES_MIN, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
-import { majorityServes } from '../../scenarios/index.ts';
+import { causesFailovers, majorityServes } from '../../scenarios/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { canHaveRoles, clientCountFor } from '../clients/roles.ts';
+import { faultsOfDatabaseScenarios } from './database-scenarios.ts';
 import { scenarioNamed } from './scenario-names.ts';
 import { checkerNames, checkersFor } from './systems.ts';
 
@@ -54,6 +55,9 @@ interface ScenarioRequest extends Subject {
   readonly randomFaults: readonly string[];
   /** Whether the user has named no faults. */
   readonly hasDefaultFaults: boolean;
+  /** Undefined if the run keeps the scenarios of earlier releases. */
+  readonly databaseScenarios: AimsPlan['databaseScenarios'];
+  readonly allowsFullSpeed: boolean;
   readonly safetyMs: Ms;
   readonly only: ScenarioSelection | undefined;
 }
@@ -85,7 +89,23 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
   });
   // A pause of the load breaks nothing, so even `defaultFaults` does not rule it out.
   if (services !== undefined && !Object.hasOwn(support.faults, 'pause-load')) scenarioFaults.push('pause-load');
+  const databaseScenarios = services === undefined ? request.databaseScenarios : undefined;
+  const usesDatabaseFaults =
+    databaseScenarios !== undefined && (only === undefined || scenarioNamed(only.name, system).group === 'database');
+  if (usesDatabaseFaults) {
+    const needed = faultsOfDatabaseScenarios(databaseScenarios, {
+      ...request,
+      namedKinds,
+      hasFailovers,
+      isDurable: promisesDurability(system),
+    });
+    scenarioFaults.push(...needed.filter((name) => !scenarioFaults.includes(name)));
+  }
+  const faultsWithPurpose = scenarioFaults.filter((name) => support.faults[name]?.purpose !== undefined);
   return {
+    ...defined({ databaseScenarios }),
+    ...(databaseScenarios !== undefined && request.allowsFullSpeed && { allowsFullSpeed: true }),
+    ...(faultsWithPurpose.length > 0 && { faultsWithPurpose }),
     ...(hasFailovers && { hasFailovers }),
     ...(services !== undefined && { outagesMs: outagesWithin(safetyMs, support.isSimulated) }),
     ...(scenarioFaults.length > 0 && { scenarioFaults }),
@@ -169,8 +189,8 @@ export function withOnlyTurns({ core, aims, ...plan }: Plan, turns: readonly Sce
 function neededTimeMs({ aims, phases, system: { config, services } }: Plan, system: ResolvedSystem): Ms {
   const longestMs = timingOf(system, config).failoverMs[1];
   if (aims?.only !== undefined) {
-    const { group } = scenarioNamed(aims.only.name, system);
-    const mayFailOver = group === 'failover' || (group === undefined && services === undefined);
+    const named = scenarioNamed(aims.only.name, system);
+    const mayFailOver = causesFailovers(named) || (named.group === undefined && services === undefined);
     if (mayFailOver) return Math.min(ALONE_MS.failoverMax, Math.max(ALONE_MS.failoverMin, ALONE_FAILOVERS * longestMs));
     return services === undefined ? ALONE_MS.ofCluster : ALONE_MS.ofServices;
   }

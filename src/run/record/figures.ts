@@ -35,7 +35,8 @@ export type IsReadOnly = (f: string, value: Json) => boolean;
 /**
  * What a gate measures of a run, from its history. Operations that were under way while the harness itself was late are left out of latency
  * and availability, and such time is left out of recovery: the delay may be the harness's or the system's. A fault that was `missing` or
- * `idle` does not count as a period under faults. `ratePerSecond` is the rate of the load; 0 means a closed loop.
+ * `idle` does not count as a period under faults. `ratePerSecond` is the rate of the load; 0 means a closed loop. Latencies are
+ * those at that rate, so they leave out the times `atFullSpeed`.
  */
 export function measureRun(
   history: Iterable<HistoryEvent>,
@@ -43,6 +44,7 @@ export function measureRun(
   results: Readonly<Record<string, CheckerResult>>,
   ratePerSecond: number,
   isReadOnly?: IsReadOnly,
+  atFullSpeed: readonly Span[] = [],
 ): RunFigures {
   const atWork = new Set(faults.filter(({ state }) => state === 'in-force' || state === 'merged').map(({ id }) => id));
   const load = readLoad(history, atWork, isReadOnly);
@@ -52,7 +54,7 @@ export function measureRun(
   const outside: EndedOk[] = [];
   const during: EndedOk[] = [];
   for (const { f, ended, fromMs, toMs } of kept) {
-    if (ended !== 'ok' || toMs === undefined) continue;
+    if (ended !== 'ok' || toMs === undefined || overlapsAny({ fromMs, toMs }, atFullSpeed)) continue;
     (overlapsAny({ fromMs, toMs }, disturbed) ? during : outside).push({ isRead: readKinds.has(f), ms: toMs - fromMs });
   }
   return {

@@ -2,7 +2,7 @@
 import { join, relative } from 'node:path';
 import { defined, type Finding, type NextSteps, type Plan, type RunSummary } from '../../core/index.ts';
 import { quote } from '../../report/index.ts';
-import { registry } from '../../scenarios/index.ts';
+import { causesFailovers, registry } from '../../scenarios/index.ts';
 import { runFiles } from '../../store/index.ts';
 
 interface Violation {
@@ -24,7 +24,7 @@ export function nextStepsOf(violation: Violation): NextSteps | undefined {
   const variables = (plan.system.env ?? []).map((name) => ` --env ${quote(name)}`).join('');
   const base = violation.scenarioBase ?? (dir && `${runPlanIn(dir)}${variables}`);
   const names = plan.aims?.only === undefined ? (first?.scenarios ?? []).map(({ name }) => name) : [];
-  const hasFailover = registry.some(({ scenario, group }) => group === 'failover' && names.includes(scenario.name));
+  const hasFailover = registry.some((each) => causesFailovers(each) && names.includes(each.scenario.name));
   const limit = hasFailover && base?.includes(' --time-limit ') === false ? LIMIT_OF_FAILOVERS : '';
   const scenario = names.length > 0 ? base?.concat(SCENARIO_OPTION, quote(names.join(',')), limit) : undefined;
   const shrink = dir === undefined || plan.isShrunk === true ? undefined : `${shrinkOf(dir)}${variables}`;

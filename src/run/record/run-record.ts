@@ -137,6 +137,7 @@ export class RunRecord {
     this.history.push(event);
     this.counts.history(event);
     this.#checkers.history(event);
+    this.#traceCheck?.rebuilds.note(event);
   }
 
   trace(item: TraceItem): void {

@@ -40,6 +40,7 @@ import {
   withCircumstances,
 } from '../../findings/index.ts';
 import { checkerFigures, describeStarvation, explainOutcome } from '../../report/index.ts';
+import { fullSpeed } from '../../scenarios/index.ts';
 import { excuseStarvation } from '../checks/starvation.ts';
 import { epochNameOf } from '../plan/systems.ts';
 import { type IsReadOnly, measureRun } from './figures.ts';
@@ -159,8 +160,10 @@ function listFindings(results: Results, outcome: Outcome, { plan, faults }: Verd
   return { ...(findings.length > 0 && { findings }), ...(unmatched.length > 0 && { unmatched }) };
 }
 
-function figuresOf({ plan, history, faults, cpu, isReadOnly }: VerdictInput, results: VerdictInput['results']): RunFigures {
-  const figures = measureRun(history, faults, results, plan.load.ratePerSecond, isReadOnly);
+function figuresOf({ plan, history, faults, cpu, isReadOnly, scenarios = [] }: VerdictInput, results: VerdictInput['results']): RunFigures {
+  const liftsRate = plan.aims?.allowsFullSpeed === true && plan.aims.only === undefined;
+  const atFullSpeed = liftsRate ? scenarios.find(({ scenario }) => scenario === fullSpeed.name)?.spans : undefined;
+  const figures = measureRun(history, faults, results, plan.load.ratePerSecond, isReadOnly, atFullSpeed);
   const ofCheckers = checkerFigures(results);
   return { ...figures, ...defined({ cpu }), ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }) };
 }

@@ -200,6 +200,15 @@ export class FileSystem {
 
   wipe(): void {
     this.disk.wipe();
+    this.#forgetNames();
+  }
+
+  erase(): void {
+    this.disk.erase();
+    this.#forgetNames();
+  }
+
+  #forgetNames(): void {
     this.#names.clear();
     this.#root = this.#format();
   }

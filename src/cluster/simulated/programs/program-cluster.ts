@@ -197,6 +197,11 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     this.loop.stop();
   }
 
+  override erase(node: NodeId): void {
+    super.erase(node);
+    this.#setUpNodes.delete(node);
+  }
+
   #setUp(node: NodeId, options: StartOptions, done: Done): void {
     const { plan, system } = this.#options;
     const { nodes, layout } = serviceOf(system, node);

@@ -17,7 +17,6 @@ defaults:
   nodes: 5
   config: { @@config@@ }
   workload: { name: kv, keys: 5 }
-  rate: 200
   limits: { minOkDuringFaults: 5 }
 
 entries:

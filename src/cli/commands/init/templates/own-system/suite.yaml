@@ -13,9 +13,8 @@ defaults:
   nodes: 3
   # So many keys are in use at one time. During a run they are replaced by others.
   workload: { name: register, keys: 3 }
-  # Operations per second. To find bugs that need two operations at nearly the same time, use `rate: 0` and more clients. To measure
-  # latency, use a rate that the system can sustain.
-  rate: 150
+  # Without `rate`, the clients send 200 operations per second, and run at full speed for a few seconds. To measure latency, give a rate
+  # that the system can sustain.
   limits: { minOkDuringFaults: 5 }
 
 entries:

@@ -1,0 +1,112 @@
+/** Scenarios that stop a node at a moment at which its files matter. */
+import type { FullScenario, ServiceView } from '../../system/index.ts';
+import { crashKindOf, type FaultPlace, placesOfFaults, unlessAllowed } from './purposes.ts';
+
+const DOWN_MS = 20;
+/** A power cut may keep what was not synced, and a crash may come too late. So each scenario has several. */
+const CRASH_COUNT = 3;
+/** Longer than it takes to cut the power, and shorter than the timeout of a client. */
+const HELD_SYNC_MS = 300;
+/** Stretches a compaction, so that a crash can fall between two of its syncs. */
+const SLOW_SYNC_MS = 40;
+
+export const unsyncedAck: FullScenario<ServiceView> = {
+  name: 'unsynced-ack',
+  description:
+    'While syncs are slow, all nodes lose power just after a write was acknowledged. Its key is read before any further write. Shows answers that come before the disk, also on a single node.',
+  uses: [],
+  usesAnyFault: true,
+  unavailable(_service, view) {
+    if (view.allows('power-cut-all')) return undefined;
+    if (view.isDurable === undefined) return 'If writes are on disk before they are acknowledged, declare `durable: true`';
+    if (!view.isDurable || !view.tolerates('power-cut')) return 'The system does not promise to keep its writes in a power cut';
+    return 'Use --world namespaces; if you name the faults, also add power-cut-all';
+  },
+  *run(_service, context) {
+    const { view } = context;
+    for (let count = 0; count < CRASH_COUNT; count += 1) {
+      const calmMs = view.nowMs();
+      yield* context.until(() => view.hasWrittenSince(calmMs));
+      const slow = view.allows('slow-disk')
+        ? yield* context.inject({ kind: 'slow-disk', target: 'all', latencyMs: HELD_SYNC_MS }, { mayBeIdle: true })
+        : undefined;
+      const slowMs = view.nowMs();
+      yield* context.until(() => view.hasWrittenSince(slowMs));
+      const pause = view.allows('pause-load')
+        ? yield* context.inject({ kind: 'pause-load', target: 'all' }, { mayBeIdle: true })
+        : undefined;
+      const cut = yield* context.inject({ kind: 'power-cut', target: 'all' });
+      if (slow !== undefined) yield* context.heal(slow);
+      yield* context.heal(cut);
+      yield* context.readBack();
+      if (pause !== undefined) yield* context.heal(pause);
+    }
+  },
+};
+
+export const interruptedCompaction: FullScenario<FaultPlace> = {
+  name: 'interrupted-compaction',
+  description:
+    'A node loses power or is killed while it writes a snapshot or compacts its files. Shows files that disagree after the restart.',
+  uses: ['kill'],
+  usesAnyFault: true,
+  places: (view) =>
+    placesOfFaults(
+      view.services,
+      view.systemFaults.filter(({ purpose, isTask }) => isTask && purpose !== undefined),
+    ),
+  unavailable: ({ fault }, view) =>
+    fault === undefined
+      ? "If a request makes a node rewrite its files, declare it as a fault with `purpose: 'compaction'`"
+      : unlessAllowed(fault, view),
+  *run({ name: kind, service }, context) {
+    const { view } = context;
+    const replicas = service.nodes.filter((node) => view.replicas.hasReplica(node));
+    const target = [view.random.item(replicas.length > 0 ? replicas : service.nodes, 'compacts', view.steps().length)];
+    if (view.allows('slow-disk')) yield* context.inject({ kind: 'slow-disk', target, latencyMs: SLOW_SYNC_MS }, { mayBeIdle: true });
+    // The first task runs to its end, which shows that it works and how long it takes.
+    const fromMs = view.nowMs();
+    yield* context.heal(yield* context.inject({ kind, target }));
+    const taskMs = Math.ceil(view.nowMs() - fromMs);
+
+    let wasInterrupted = false;
+    for (let count = 0; count < CRASH_COUNT; count += 1) {
+      const calmMs = view.nowMs();
+      yield* context.until(() => view.hasWrittenSince(calmMs));
+      yield* context.awaitWork();
+      yield* context.start({ kind, target }, { forMs: DOWN_MS });
+      yield* context.sleep(view.random.integer(1, Math.max(1, taskMs), 'compaction', view.steps().length));
+      // Until its answer, a request is reported like one whose node has ended.
+      const hadAnswered = view.faults(kind).at(-1)?.report.state !== 'merged';
+      yield* context.start({ kind: count === 0 ? 'kill' : crashKindOf(view), target }, { forMs: DOWN_MS });
+      yield* context.awaitEnd();
+      wasInterrupted ||= !hadAnswered && view.faults(kind).at(-1)?.report.state !== 'in-force';
+    }
+    if (!wasInterrupted)
+      yield* context.giveUp(`each ${kind} was answered before its node stopped`, 'Let the fault answer only when its work is done');
+  },
+};
+
+export const candidateRestarts: FullScenario<ServiceView> = {
+  name: 'candidate-restarts',
+  description:
+    'A candidate loses power or is killed while its requests for votes are held, and returns when the others compete in the same epoch. Shows an epoch or a vote that is not stored.',
+  uses: ['partition', 'kill', 'kill-all', 'hold', 'delay'],
+  usesAnyFault: true,
+  needs: ['epochs', 'failover'],
+  places: (view) => view.clusters,
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    const leader = cluster.leader();
+    const followers = cluster.without([leader]);
+    const slow = yield* cluster.delay(0.15, followers);
+    yield* cluster.partition([leader]);
+    const candidate = yield* cluster.awaitCandidate(followers);
+    const requests = yield* cluster.hold([candidate], cluster.without([candidate]));
+    yield* cluster.rest(0.05, 0.2);
+    yield* context.start({ kind: crashKindOf(context.view), target: [candidate] }, { forMs: DOWN_MS });
+    yield* cluster.rest(1, 1.5);
+    yield* cluster.heal(requests, slow);
+    yield* cluster.awaitSuccessor(followers);
+  },
+};

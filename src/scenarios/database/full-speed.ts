@@ -1,0 +1,18 @@
+import type { FullScenario, ServiceView } from '../../system/index.ts';
+
+/** The bounds keep the history small enough for its checkers. Races of transactions need several of them on the same keys, and are rarer. */
+const BOUNDS = {
+  ofTransactions: { ms: 10_000, operationsMax: 30_000 },
+  ofOthers: { ms: 2000, operationsMax: 2000 },
+} as const;
+
+export const fullSpeed: FullScenario<ServiceView> = {
+  name: 'full-speed',
+  description: 'For a few seconds without a fault, each client sends its next operation as soon as the last one has ended. Shows races.',
+  uses: [],
+  unavailable: (_service, view) => (view.allowsFullSpeed ? undefined : 'For a phase at full speed, give no `rate`'),
+  *run(_service, context) {
+    const { ms, operationsMax } = context.view.plan.workload.consistency === undefined ? BOUNDS.ofOthers : BOUNDS.ofTransactions;
+    if ((yield* context.atFullSpeed(ms, operationsMax)) === 0) yield* context.giveUp('no operation succeeded');
+  },
+};

@@ -1,0 +1,31 @@
+/** Finds the faults of a system by what they are for. */
+import type { FullScenarioView, ServiceView, SystemFaultView } from '../../system/index.ts';
+
+/** A fault of the system. If it has none that suits, the service is the only place, so that a pass names the scenario. */
+export interface FaultPlace {
+  readonly name: string;
+  readonly service: ServiceView;
+  readonly fault?: SystemFaultView;
+}
+
+export function placesOfFaults(services: readonly ServiceView[], faults: readonly SystemFaultView[]): FaultPlace[] {
+  return services.flatMap((service) => {
+    return faults.length === 0 ? [{ name: service.name, service }] : faults.map((fault) => ({ name: fault.name, service, fault }));
+  });
+}
+
+export function faultsFor(purpose: SystemFaultView['purpose'], view: FullScenarioView): SystemFaultView[] {
+  return view.systemFaults.filter((fault) => fault.purpose === purpose);
+}
+
+/** The remedy if the run may not inject the fault. */
+export function unlessAllowed({ name }: SystemFaultView, view: FullScenarioView): string | undefined {
+  if (view.allows(name)) return undefined;
+  if (!view.tolerates(name)) return `If the system survives it, let \`tolerates\` allow \`${name}\``;
+  return `Add ${name} to the faults`;
+}
+
+/** A power cut shows more than a kill, because the page cache is gone too. */
+export function crashKindOf(view: FullScenarioView): 'kill' | 'power-cut' {
+  return view.allows('power-cut') ? 'power-cut' : 'kill';
+}

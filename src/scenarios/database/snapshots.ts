@@ -1,0 +1,144 @@
+/** Scenarios in which a node catches up by a snapshot. Each counts only if the snapshot is seen to arrive. */
+import type {
+  FullScenario,
+  FullScenarioContext,
+  FullScenarioView,
+  NodeId,
+  ScenarioCluster,
+  ScenarioSteps,
+  ServiceView,
+} from '../../system/index.ts';
+import { crashKindOf, faultsFor, unlessAllowed } from './purposes.ts';
+
+const DOWN_MS = 20;
+/** Without a fault for snapshots, the load gets this long to pass the system's own threshold. */
+const FILLING_MS = 1500;
+const FILLING_OPERATIONS_MAX = 3000;
+
+const common = {
+  usesAnyFault: true,
+  needs: ['failover'],
+  places: (view: FullScenarioView) => view.clusters,
+  unavailable(_service: ServiceView, view: FullScenarioView): string | undefined {
+    const remedies = faultsFor('snapshot', view).map((fault) => unlessAllowed(fault, view));
+    if (remedies.length > 0) return remedies.includes(undefined) ? undefined : remedies[0];
+    return view.reportsSnapshots() ? undefined : "If nodes catch up by snapshots, declare a fault with `purpose: 'snapshot'`";
+  },
+} as const;
+
+export const snapshotCatchUp: FullScenario<ServiceView> = {
+  ...common,
+  name: 'snapshot-catch-up',
+  description:
+    'A leader is partitioned with unreplicated writes while the others compact their logs. It returns by a snapshot, and then gets the first chance to lead. Shows what a snapshot lacks, and conflicts that stay behind it.',
+  uses: ['partition'],
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    const node = cluster.leader();
+    const absence = yield* leaveBehind(node, cluster, context);
+    const slow = yield* cluster.delay(0.25, [node]);
+    yield* cluster.heal(absence.cut);
+    yield* awaitSnapshot(absence, cluster, context);
+    yield* cluster.rest(0.3, 0.4);
+    yield* cluster.heal(slow);
+    yield* offerLead(node, cluster);
+  },
+};
+
+export const snapshotRestart: FullScenario<ServiceView> = {
+  ...common,
+  name: 'snapshot-restart',
+  description:
+    'A follower catches up by a snapshot, loses power or is killed just afterwards, and then gets the first chance to lead. Shows a snapshot that is not stored, or that disagrees with the log beside it.',
+  uses: ['partition', 'kill'],
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    const node = cluster.oneOf(cluster.without([cluster.leader()]));
+    const absence = yield* leaveBehind(node, cluster, context);
+    yield* cluster.heal(absence.cut);
+    yield* awaitSnapshot(absence, cluster, context);
+    yield* cluster.rest(0, cluster.oneOf([0, 0.3]));
+    yield* context.start({ kind: crashKindOf(context.view), target: [node] }, { forMs: DOWN_MS });
+    yield* context.awaitEnd();
+    yield* cluster.rest(0.6, 0.8);
+    yield* offerLead(node, cluster);
+  },
+};
+
+export const interruptedTransfer: FullScenario<ServiceView> = {
+  ...common,
+  name: 'interrupted-transfer',
+  description:
+    'A follower that needs a snapshot returns on slow links, which are cut again and again, and the leader is replaced meanwhile. Shows snapshots that are half installed, or outdated when they arrive.',
+  uses: ['partition', 'hold', 'delay'],
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    const leader = cluster.leader();
+    const node = cluster.oneOf(cluster.without([leader]));
+    const absence = yield* leaveBehind(node, cluster, context);
+    const slow = yield* cluster.delay(0.2, [leader, node]);
+    let { cut } = absence;
+    for (let count = 0; count < 2; count += 1) {
+      yield* cluster.heal(cut);
+      yield* cluster.rest(0.1, 0.6);
+      cut = yield* cluster.partition([node]);
+      yield* cluster.rest(0.1, 0.3);
+    }
+    yield* cluster.heal(cut);
+    yield* cluster.rest(0.1, 0.6);
+    // What the leader has sent arrives only after the snapshot of its successor.
+    yield* cluster.hold([leader], cluster.without([leader]));
+    yield* cluster.heal(slow);
+    yield* cluster.awaitLeader(cluster.without([leader]));
+    yield* awaitSnapshot(absence, cluster, context);
+    yield* cluster.rest(0.3, 0.5);
+  },
+};
+
+interface Absence {
+  readonly node: NodeId;
+  readonly cut: readonly string[];
+  readonly snapshotCount: number;
+}
+
+/** Partitions the node, and has the others drop the entries that it misses. */
+function* leaveBehind(node: NodeId, cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps<Absence> {
+  const { view } = context;
+  const others = cluster.without([node]);
+  const wasLeader = cluster.leader() === node;
+  const cut = yield* cluster.partition([node]);
+  if (wasLeader) yield* cluster.awaitLeader(others);
+  else yield* cluster.rest(0.3, 0.5);
+  yield* cluster.awaitWrite(others);
+
+  const fault = faultsFor('snapshot', view).find(({ name }) => view.allows(name));
+  if (fault !== undefined) {
+    const target = fault.target === 'leader' ? 'leader' : others;
+    yield* context.heal(yield* context.inject({ kind: fault.name, target }));
+  } else if (view.allowsFullSpeed) yield* context.atFullSpeed(FILLING_MS, FILLING_OPERATIONS_MAX);
+  else yield* context.sleep(FILLING_MS);
+  return { node, cut, snapshotCount: view.replicas.snapshotCountOf(node) };
+}
+
+function* awaitSnapshot({ node, snapshotCount }: Absence, cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps {
+  const { view } = context;
+  const isForced = faultsFor('snapshot', view).length > 0;
+  const withinMs = 2 * cluster.longMs + (isForced ? view.plan.phases.convergenceMs : 0);
+  if (yield* context.waitFor(() => view.replicas.snapshotCountOf(node) > snapshotCount, withinMs)) return;
+  const advice = view.reportsSnapshots()
+    ? "Let a fault with `purpose: 'snapshot'` drop the entries that a follower has missed"
+    : 'Let `readStatus` return `installedSnapshots`, or on real processes give `snapshotPattern`';
+  yield* context.giveUp(`${node} was not seen to install a snapshot`, advice);
+}
+
+/** The leader reaches only this node for a moment, so that no other has a longer log. Then it is partitioned. */
+function* offerLead(node: NodeId, cluster: ScenarioCluster): ScenarioSteps {
+  const leader = cluster.leader();
+  if (leader === node) return;
+  const followers = cluster.without([leader]);
+  yield* cluster.hold([leader], cluster.without([leader, node]));
+  yield* cluster.rest(0.2, 0.3);
+  yield* cluster.partition([leader]);
+  yield* cluster.awaitElection(node, followers);
+  yield* cluster.awaitWrite(followers);
+}

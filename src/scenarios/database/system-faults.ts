@@ -1,0 +1,33 @@
+import type { FullScenario, SystemFaultView } from '../../system/index.ts';
+import { labelWithLoad } from '../evidence.ts';
+import { INSTANT_MS } from '../faults.ts';
+import { unlessAllowed } from './purposes.ts';
+
+export const systemFaults: FullScenario<SystemFaultView> = {
+  name: 'system-faults',
+  description: 'Each fault that the system defines, and that no other scenario needs, comes once under load.',
+  uses: [],
+  usesAnyFault: true,
+  places(view) {
+    const hasOtherGoal = ({ name, purpose }: SystemFaultView): boolean =>
+      purpose === 'snapshot' || purpose === 'membership' || view.describeKind(name).hasFixedNodes;
+    return view.systemFaults.filter((fault) => !hasOtherGoal(fault));
+  },
+  unavailable: unlessAllowed,
+  *run({ name: kind, target }, { view, underLoad }) {
+    yield* underLoad({ kind, target }, view.describeKind(kind).isInstant ? INSTANT_MS : view.usualDurationMs);
+  },
+  goal({ name }, view) {
+    // `each-service` has the goals of the chosen faults.
+    if (!view.isAlone && view.chosenFaults.some(({ kind }) => kind === name)) return undefined;
+    const [proof] = view.effectiveFaults(name);
+    return {
+      what: `the system has its fault ${name}`,
+      test: name,
+      lack: `no ${name} had an effect`,
+      advice: `Add ${name} to the faults`,
+      isShared: true,
+      evidence: proof && labelWithLoad(proof),
+    };
+  },
+};
