@@ -64,11 +64,12 @@ export function isLinkPlace(place: string): boolean {
   return place.includes(' > ');
 }
 
+const FAULT_PREFIX = 'the fault ';
 const SCENARIO_PREFIX = 'the scenario ';
 
 /** The `test` of scenarios that concern the whole run. */
 export function testOfScenarios(names: readonly string[]): string {
-  return `${names.length === 1 ? SCENARIO_PREFIX : 'the scenarios '}${names.join(', ')}`;
+  return phraseOf(SCENARIO_PREFIX, names);
 }
 
 /** `kills, pauses of api, db; the link web > db`. Undefined if every goal is met. */
@@ -87,17 +88,24 @@ export function describeUntested(goals: readonly Goal[] = []): string | undefine
   const hasOwnLink = links.delete(placeOfLink('node', 'node'));
   const ofRun = [...new Set(unmet.flatMap(({ test, place }) => (place === undefined ? [test] : [])))];
   const parts = [
-    ...[...testsAtPlaces].map(([places, tests]) => `${withScenariosJoined(tests).join(', ')} of ${places}`),
+    ...[...testsAtPlaces].map(([places, tests]) => `${withNamesJoined(tests).join(', ')} of ${places}`),
     ...(hasOwnLink ? ['resets between nodes'] : []),
     ...(links.size === 0 ? [] : [`the ${links.size === 1 ? 'link' : 'links'} ${[...links].join(', ')}`]),
-    ...withScenariosJoined(ofRun),
+    ...withNamesJoined(ofRun),
   ];
   return parts.length === 0 ? undefined : [...new Set(parts)].join('; ');
 }
 
-/** The scenarios among these tests become one phrase, which comes last. */
-function withScenariosJoined(tests: readonly string[]): string[] {
-  const others = tests.filter((test) => !test.startsWith(SCENARIO_PREFIX));
-  const names = tests.filter((test) => !others.includes(test)).map((test) => test.slice(SCENARIO_PREFIX.length));
-  return names.length === 0 ? others : [...others, testOfScenarios(names)];
+/** The faults of the system among these tests become one phrase, and so do the scenarios. Both come last. */
+function withNamesJoined(tests: readonly string[]): string[] {
+  const prefixes = [FAULT_PREFIX, SCENARIO_PREFIX];
+  const phrases = prefixes.flatMap((prefix) => {
+    const names = tests.filter((test) => test.startsWith(prefix)).map((test) => test.slice(prefix.length));
+    return names.length === 0 ? [] : phraseOf(prefix, names);
+  });
+  return [...tests.filter((test) => !prefixes.some((prefix) => test.startsWith(prefix))), ...phrases];
+}
+
+function phraseOf(prefix: string, names: readonly string[]): string {
+  return `${prefix.trimEnd()}${names.length === 1 ? '' : 's'} ${names.join(', ')}`;
 }

@@ -7,10 +7,14 @@ import type {
   ScenarioCluster,
   ScenarioSteps,
   ServiceView,
+  SystemFaultView,
 } from '../../system/index.ts';
 import { crashKindOf, faultsFor, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
+const REQUESTS_MAX = 3;
+/** How long a snapshot may take to arrive, in the longest failovers. It is less likely to come if no fault has forced it. */
+const AWAITED_FAILOVERS = { forced: 8, unforced: 2 } as const;
 /** Without a fault for snapshots, the load gets this long to pass the system's own threshold. */
 const FILLING_MS = 1500;
 const FILLING_OPERATIONS_MAX = 3000;
@@ -112,18 +116,29 @@ function* leaveBehind(node: NodeId, cluster: ScenarioCluster, context: FullScena
   yield* cluster.awaitWrite(others);
 
   const fault = faultsFor('snapshot', view).find(({ name }) => view.allows(name));
-  if (fault !== undefined) {
-    const target = fault.target === 'leader' ? 'leader' : others;
-    yield* context.heal(yield* context.inject({ kind: fault.name, target }));
-  } else if (view.allowsFullSpeed) yield* context.atFullSpeed(FILLING_MS, FILLING_OPERATIONS_MAX);
+  if (fault !== undefined) yield* compact(fault, others, cluster, context);
+  else if (view.allowsFullSpeed) yield* context.atFullSpeed(FILLING_MS, FILLING_OPERATIONS_MAX);
   else yield* context.sleep(FILLING_MS);
   return { node, cut, snapshotCount: view.replicas.snapshotCountOf(node) };
+}
+
+/** A node may refuse for a while, for example because it is still sending its last snapshot. */
+function* compact(fault: SystemFaultView, nodes: readonly NodeId[], cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps {
+  let left = fault.target === 'leader' ? [cluster.leader()] : nodes;
+  for (let count = 0; count < REQUESTS_MAX && left.length > 0; count += 1) {
+    if (count > 0) yield* cluster.rest(1, 1.2);
+    yield* context.heal(yield* context.inject({ kind: fault.name, target: cluster.targetOf(left) }, { mayBeIdle: true }));
+    const { state, effect } = context.view.faults(fault.name).at(-1)?.report ?? {};
+    const answers = effect?.['answers'];
+    if (state === 'missing' || (state === 'in-force' && answers === undefined)) return;
+    left = left.filter((node) => !Object.hasOwn(Object(answers), node));
+  }
 }
 
 function* awaitSnapshot({ node, snapshotCount }: Absence, cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps {
   const { view } = context;
   const isForced = faultsFor('snapshot', view).length > 0;
-  const withinMs = 2 * cluster.longMs + (isForced ? view.plan.phases.convergenceMs : 0);
+  const withinMs = cluster.longMs * (isForced ? AWAITED_FAILOVERS.forced : AWAITED_FAILOVERS.unforced);
   if (yield* context.waitFor(() => view.replicas.snapshotCountOf(node) > snapshotCount, withinMs)) return;
   const advice = view.reportsSnapshots()
     ? "Let a fault with `purpose: 'snapshot'` drop the entries that a follower has missed"

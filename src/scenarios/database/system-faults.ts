@@ -23,7 +23,7 @@ export const systemFaults: FullScenario<SystemFaultView> = {
     const [proof] = view.effectiveFaults(name);
     return {
       what: `the system has its fault ${name}`,
-      test: name,
+      test: `the fault ${name}`,
       lack: `no ${name} had an effect`,
       advice: `Add ${name} to the faults`,
       isShared: true,
