@@ -22,6 +22,7 @@ export type Command =
   | { readonly type: 'await-work' }
   | { readonly type: 'check-recovery' }
   | { readonly type: 'demand-service' }
+  | { readonly type: 'demand-catch-up' }
   | { readonly type: 'read-back' }
   | { readonly type: 'begin-read-back' }
   | { readonly type: 'full-speed'; readonly ms: Ms; readonly operationsMax: number }
@@ -101,6 +102,11 @@ export function* checkRecovery(): Script {
  */
 export function* demandService(): Script<boolean> {
   return (yield { type: 'demand-service' }) === true;
+}
+
+/** Waits for the nodes that have answered since their fault, but lack what the others had. If one stays behind, the script ends here. */
+export function* demandCatchUp(): Script {
+  yield { type: 'demand-catch-up' };
 }
 
 /** Has the clients read the keys that were written since the last time. */

@@ -156,6 +156,8 @@ export class Executor {
         return yield* this.#checkRecovery();
       case 'demand-service':
         return yield* this.#demandService();
+      case 'demand-catch-up':
+        return yield* this.#demandCatchUp();
       case 'read-back':
         return yield* this.#readBack();
       case 'begin-read-back':
@@ -329,6 +331,14 @@ export class Executor {
     const isCalm = nemesis.active().length <= this.#backgroundCount && view.plan.system.nodes.every(view.isUp);
     if (isCalm) yield* this.#judgeRecovery(true);
     return isCalm;
+  }
+
+  /** The final checks then judge the node as it is. One that is down is the business of another check. */
+  *#demandCatchUp(): Task {
+    const { plan, activity, isUp } = this.#options.view;
+    const behind = (): NodeId[] => [...activity.behind].filter(isUp);
+    const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
+    if (!(yield* this.#waitFor(() => behind().length === 0, bound))) this.#stuckNodes = behind();
   }
 
   /** The reads go on beside the next scenario if they are slow. */

@@ -7,6 +7,7 @@ import {
   awaitEnd,
   awaitWork,
   type Bound,
+  demandCatchUp,
   demandService,
   drawnFaultsMax,
   type FullScenario,
@@ -28,7 +29,7 @@ import type { RunView, ServiceLink } from './run-view.ts';
 import { type CallResult, ownChecks, ScenarioCall, type ScenarioChecks } from './scenario-call.ts';
 import { type Attempt, nameOfPlace, ScenarioCase } from './scenario-case.ts';
 import { createScenarioView, serviceNamed } from './scenario-view.ts';
-import { hasTurn, selectedScenarios } from './selection.ts';
+import { hasGroup, hasTurn, selectedScenarios } from './selection.ts';
 
 /** Each fault costs time in proportion to those before it. */
 const SCENARIO_FAULTS_MAX = 10_000;
@@ -189,6 +190,8 @@ export class ScenarioRunner {
     } else {
       yield* awaitEnd();
       if (!(yield* this.settle(replicas))) return false;
+      // The next election, snapshot or change of members would repair a node that stays behind.
+      if (hasGroup(this.run.plan, 'database')) yield* this.#check(demandCatchUp());
     }
     yield* this.#check(readBack());
     return true;

@@ -23,7 +23,8 @@ import { longOutage } from './coverage/long-outage.ts';
 import { majorityServes } from './coverage/majority-serves.ts';
 import { recovery } from './coverage/recovery.ts';
 import { totalOutage } from './coverage/total-outage.ts';
-import { candidateRestarts, interruptedCompaction, unsyncedAck } from './database/crashes.ts';
+import { candidateRestarts } from './database/candidate-restarts.ts';
+import { interruptedCompaction, unsyncedAck } from './database/crashes.ts';
 import { fullSpeed } from './database/full-speed.ts';
 import * as members from './database/members.ts';
 import * as snapshots from './database/snapshots.ts';
@@ -78,6 +79,7 @@ export const registry: readonly Registration[] = [
   { scenario: snapshots.snapshotRestart, group: 'database', suits: 'replicas' },
   { scenario: interruptedCompaction, group: 'database' },
   { scenario: snapshots.interruptedTransfer, group: 'database', suits: 'replicas' },
+  { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas' },
   { scenario: unsyncedAck, group: 'database', byDefault: 'without failovers' },
   { scenario: systemFaults, group: 'database' },
   { scenario: fullSpeed, group: 'database', byDefault: 'always' },

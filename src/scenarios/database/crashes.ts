@@ -86,27 +86,3 @@ export const interruptedCompaction: FullScenario<FaultPlace> = {
       yield* context.giveUp(`each ${kind} was answered before its node stopped`, 'Let the fault answer only when its work is done');
   },
 };
-
-export const candidateRestarts: FullScenario<ServiceView> = {
-  name: 'candidate-restarts',
-  description:
-    'A candidate loses power or is killed while its requests for votes are held, and returns when the others compete in the same epoch. Shows an epoch or a vote that is not stored.',
-  uses: ['partition', 'kill', 'kill-all', 'hold', 'delay'],
-  usesAnyFault: true,
-  needs: ['epochs', 'failover'],
-  places: (view) => view.clusters,
-  *run(service, context) {
-    const cluster = yield* context.cluster(service);
-    const leader = cluster.leader();
-    const followers = cluster.without([leader]);
-    const slow = yield* cluster.delay(0.15, followers);
-    yield* cluster.partition([leader]);
-    const candidate = yield* cluster.awaitCandidate(followers);
-    const requests = yield* cluster.hold([candidate], cluster.without([candidate]));
-    yield* cluster.rest(0.05, 0.2);
-    yield* context.start({ kind: crashKindOf(context.view), target: [candidate] }, { forMs: DOWN_MS });
-    yield* cluster.rest(1, 1.5);
-    yield* cluster.heal(requests, slow);
-    yield* cluster.awaitSuccessor(followers);
-  },
-};

@@ -29,3 +29,8 @@ export function unlessAllowed({ name }: SystemFaultView, view: FullScenarioView)
 export function crashKindOf(view: FullScenarioView): 'kill' | 'power-cut' {
   return view.allows('power-cut') ? 'power-cut' : 'kill';
 }
+
+/** The first one that the run may inject. */
+export function snapshotFaultOf(view: FullScenarioView): SystemFaultView | undefined {
+  return faultsFor('snapshot', view).find(({ name }) => view.allows(name));
+}

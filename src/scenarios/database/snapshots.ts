@@ -9,7 +9,7 @@ import type {
   ServiceView,
   SystemFaultView,
 } from '../../system/index.ts';
-import { crashKindOf, faultsFor, unlessAllowed } from './purposes.ts';
+import { crashKindOf, faultsFor, snapshotFaultOf, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
 const REQUESTS_MAX = 3;
@@ -73,7 +73,7 @@ export const interruptedTransfer: FullScenario<ServiceView> = {
   ...common,
   name: 'interrupted-transfer',
   description:
-    'A follower that needs a snapshot returns on slow links, which are cut again and again, and the leader is replaced meanwhile. Shows snapshots that are half installed, or outdated when they arrive.',
+    'A follower that needs a snapshot returns on slow links, which are cut again and again, and the leader is replaced meanwhile. Shows snapshots that are half installed, or joined from the parts of two.',
   uses: ['partition', 'hold', 'delay'],
   *run(service, context) {
     const cluster = yield* context.cluster(service);
@@ -99,6 +99,31 @@ export const interruptedTransfer: FullScenario<ServiceView> = {
   },
 };
 
+export const outdatedSnapshot: FullScenario<ServiceView> = {
+  ...common,
+  name: 'outdated-snapshot',
+  description:
+    'The first transfer of a snapshot is held until the follower has caught up by another one. Shows a snapshot that replaces newer state.',
+  uses: ['partition', 'hold'],
+  needs: ['reordering', 'failover'],
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    const leader = cluster.leader();
+    const node = cluster.oneOf(cluster.without([leader]));
+    const absence = yield* leaveBehind(node, cluster, context);
+    // The leader begins the transfer when it hears from the follower.
+    const answers = yield* cluster.hold([node], [leader]);
+    yield* cluster.heal(absence.cut);
+    yield* cluster.rest(0.3, 0.4);
+    const transfer = yield* context.inject({ kind: 'hold', from: cluster.targetOf([leader]), to: [node], count: 2 });
+    yield* cluster.heal(answers);
+    yield* awaitSnapshot(absence, cluster, context);
+    yield* cluster.rest(0.4, 0.6);
+    yield* context.heal(transfer);
+    yield* cluster.rest(0.4, 0.6);
+  },
+};
+
 interface Absence {
   readonly node: NodeId;
   readonly cut: readonly string[];
@@ -115,7 +140,7 @@ function* leaveBehind(node: NodeId, cluster: ScenarioCluster, context: FullScena
   else yield* cluster.rest(0.3, 0.5);
   yield* cluster.awaitWrite(others);
 
-  const fault = faultsFor('snapshot', view).find(({ name }) => view.allows(name));
+  const fault = snapshotFaultOf(view);
   if (fault !== undefined) yield* compact(fault, others, cluster, context);
   else if (view.allowsFullSpeed) yield* context.atFullSpeed(FILLING_MS, FILLING_OPERATIONS_MAX);
   else yield* context.sleep(FILLING_MS);
@@ -129,7 +154,7 @@ function* compact(fault: SystemFaultView, nodes: readonly NodeId[], cluster: Sce
     if (count > 0) yield* cluster.rest(1, 1.2);
     yield* context.heal(yield* context.inject({ kind: fault.name, target: cluster.targetOf(left) }, { mayBeIdle: true }));
     const { state, effect } = context.view.faults(fault.name).at(-1)?.report ?? {};
-    const answers = effect?.['answers'];
+    const { answers } = Object(effect);
     if (state === 'missing' || (state === 'in-force' && answers === undefined)) return;
     left = left.filter((node) => !Object.hasOwn(Object(answers), node));
   }
