@@ -40,6 +40,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   merge: { runner: 'zx', file: 'merge.mjs', measures: 'the time and memory of `faultline merge`' },
   pbft: { runner: 'zx', file: 'pbft.mjs', measures: 'the throughput of PBFT and of Raft' },
   raft: { runner: 'zx', file: 'raft.mjs', measures: 'what the clients of a Raft cluster wait for' },
+  released: { runner: 'tsx', file: 'released.ts', measures: 'the published bugs of released databases that are found' },
   report: { runner: 'zx', file: 'report.mjs', measures: 'the time and size of a report' },
   reported: { runner: 'tsx', file: 'reported.ts', measures: 'the reported bugs of npm packages that are found' },
   router: { runner: 'node', file: 'router.mjs', measures: 'the router of Maelstrom messages' },

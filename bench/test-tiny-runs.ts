@@ -37,6 +37,12 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     args: ['--only=write-behind', '--seeds=1', '--variants=twin'],
     prints: /\| write-behind \| twin \| this \| 0 \| 1 \| 0 \| 0 \| 0 \|/,
   },
+  // Debian has this release, so nothing is installed.
+  released: {
+    args: ['--only=etcd-watch-delete', '--budget=none'],
+    prints: /\| etcd-watch-delete \| known beforehand \| this \| (?!broken)\w+ \|.*[01] of 1 found by a default run/s,
+    mayMissBug: true,
+  },
   steps: { args: ['--time-limit=500ms', '--rounds=1'], prints: /median ratio \d+\.\d\d/ },
   calls: { args: ['--seconds=0.5', '--rounds=1'], prints: /median ratio \d+\.\d\d.*5 s: recording holds -?[\d.]+ MB/s },
   gate: {

@@ -8,5 +8,6 @@ afterAll(remove);
 
 it.for(Object.entries(runsWithClusters))('%s prints its figures', async ([name, run], { skip }) => {
   skip(name === 'images' && !hasProgram('busybox', ['true']));
+  skip(name === 'released' && !hasProgram('etcd'));
   await expectFigures(folder, name, run);
 });

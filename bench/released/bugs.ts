@@ -2,6 +2,7 @@
  * The published bugs of `npm run bench -- released`. A bug stays in this table even if no run finds
  * it. The choice of bugs and their symptoms are model-labelled.
  */
+import type { Symptom } from './symptoms.ts';
 
 export interface Release {
   /** A package of Debian 12 must be installed. One of conda-forge is fetched. */
@@ -18,6 +19,8 @@ export interface Bug {
   readonly chosen: 'by its report' | 'known beforehand';
   readonly report: string;
   readonly summary: string;
+  /** A violation counts as the bug only if it shows one of these. */
+  readonly symptoms: readonly Symptom[];
   readonly system: 'etcd' | 'galera' | 'mongodb' | 'nats' | 'postgres' | 'redis' | 'zookeeper';
   /** The options of `faultline run` that say what the report is about. None names a fault. */
   readonly options: readonly string[];
@@ -28,12 +31,22 @@ export interface Bug {
   readonly control?: Release;
 }
 
+const lostWrite = ['lost-write', 'missed-write', 'lost-element', 'lost-enqueue', 'acknowledged-write-lost'];
+const failedStart = ['node-died', 'did-not-come-back', 'log-pattern'];
+const stuck = ['no-convergence', 'no-answer', 'no-recovery', 'core-stuck'];
+
+/** etcd has begun to install a snapshot, and has neither finished nor started again. */
+const unfinishedRestore = /(?<!finished )restoring mvcc store(?!.*(?:(?:restored|finished restoring) mvcc store|etcd[ -]version))/is;
+/** A follower of ZooKeeper has skipped transactions. It also warns, harmlessly, at its first one and at the first of an epoch. */
+const gapInLog = /Got zxid 0x[\da-f]+(?<!00000001) expected 0x[\da-f]{9}/;
+
 export const bugs: readonly Bug[] = [
   {
     name: 'etcd-snapshot-order',
     chosen: 'by its report',
     report: 'https://github.com/etcd-io/etcd/issues/10219',
     summary: 'a member that is killed while it stores a received snapshot never starts again',
+    symptoms: [{ findings: failedStart, logged: /state\.commit \d+ is out of range/ }],
     system: 'etcd',
     options: ['--nodes', '3'],
     buggy: { from: 'conda-forge', version: '3.4.7' },
@@ -45,6 +58,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'by its report',
     report: 'https://github.com/etcd-io/etcd/pull/11817',
     summary: 'a member that installs a snapshot during a compaction stops applying writes',
+    symptoms: [{ findings: stuck, logged: unfinishedRestore }],
     system: 'etcd',
     options: ['--nodes', '3'],
     buggy: { from: 'conda-forge', version: '3.4.7' },
@@ -56,6 +70,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'by its report',
     report: 'https://github.com/etcd-io/etcd/issues/20418',
     summary: 'a linearizable read is stale after a pause',
+    symptoms: [{ findings: ['stale-read', 'missed-write'], fault: 'pause' }],
     system: 'etcd',
     options: ['--nodes', '3'],
     buggy: { from: 'debian', version: '3.4.23' },
@@ -68,6 +83,10 @@ export const bugs: readonly Bug[] = [
     chosen: 'by its report',
     report: 'https://github.com/redis/redis/pull/10737',
     summary: 'a power cut undoes the rename of the manifest that lists the files of the log',
+    symptoms: [
+      { findings: lostWrite, fault: 'power-cut' },
+      { findings: failedStart, fault: 'power-cut', logged: /append log file \S+ doesn't exist/ },
+    ],
     system: 'redis',
     options: ['--nodes', '1', '--world', 'namespaces'],
     buggy: { from: 'conda-forge', version: '7.0.0' },
@@ -79,6 +98,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'by its report',
     report: 'https://github.com/apache/zookeeper/pull/2111',
     summary: 'a follower that restarts just after it has caught up loses committed writes',
+    symptoms: [{ findings: lostWrite, logged: /Getting a diff from the leader/, notLogged: gapInLog }],
     system: 'zookeeper',
     options: ['--nodes', '3'],
     buggy: { from: 'debian', version: '3.8.0' },
@@ -89,6 +109,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'known beforehand',
     report: 'https://jepsen.io/analyses/postgresql-12.3',
     summary: 'serializable transactions show write skew',
+    symptoms: [{ findings: ['g2-item'] }],
     system: 'postgres',
     options: ['--nodes', '1', '--workload', 'list-append'],
     buggy: { from: 'conda-forge', version: '12.3' },
@@ -100,6 +121,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'known beforehand',
     report: 'https://github.com/etcd-io/etcd/issues/14370',
     summary: 'a single member acknowledges a write before its log is synced',
+    symptoms: [{ findings: lostWrite }],
     system: 'etcd',
     options: ['--nodes', '1', '--world', 'namespaces'],
     buggy: { from: 'conda-forge', version: '3.4.16' },
@@ -111,6 +133,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'known beforehand',
     report: 'https://jepsen.io/analyses/mongodb-4.2.6',
     summary: 'transactions break snapshot isolation; the report used shards',
+    symptoms: [{ findings: ['duplicate-elements', 'future-read', 'g1c', 'g-single-item'] }],
     system: 'mongodb',
     options: ['--nodes', '3', '--workload', 'list-append'],
     buggy: { from: 'conda-forge', version: '4.2.6' },
@@ -122,6 +145,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'known beforehand',
     report: 'https://github.com/etcd-io/etcd/issues/18089',
     summary: 'a watch misses the delete at the revision of a compaction',
+    symptoms: [{ findings: ['missed-event'] }],
     system: 'etcd',
     options: ['--nodes', '3', '--workload', 'watch'],
     buggy: { from: 'debian', version: '3.4.23' },
@@ -132,6 +156,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'known beforehand',
     report: 'https://github.com/nats-io/nats-server/issues/4320',
     summary: 'two conditional writes of the same revision both succeed',
+    symptoms: [{ findings: ['lost-write'], message: /An acknowledged write is lost, one of two/ }],
     system: 'nats',
     options: ['--nodes', '3', '--workload', 'register'],
     buggy: { from: 'debian', version: '2.9.10' },
@@ -142,6 +167,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'known beforehand',
     report: 'https://github.com/apache/zookeeper/pull/314',
     summary: 'a leader that once caught up by snapshot passes the gap in its log on to a follower',
+    symptoms: [{ findings: [...lostWrite, 'stale-read', 'no-convergence'], logged: gapInLog }],
     system: 'zookeeper',
     options: ['--nodes', '3'],
     buggy: { from: 'debian', version: '3.8.0' },
@@ -151,6 +177,7 @@ export const bugs: readonly Bug[] = [
     chosen: 'known beforehand',
     report: 'https://jepsen.io/blog/2026-03-16-mariadb-galera-cluster-12.1.2',
     summary: 'transactions on different nodes lose updates at repeatable read',
+    symptoms: [{ findings: ['lost-update'] }],
     system: 'galera',
     options: ['--nodes', '3', '--isolation', 'repeatable-read'],
     buggy: { from: 'debian', version: '10.11' },

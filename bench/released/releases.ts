@@ -1,0 +1,61 @@
+/** Provides the servers: Debian's packages must be installed, and those of conda-forge are fetched into a cache. */
+import { existsSync, rmSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { execa } from 'execa';
+import type { Bug, Release } from './bugs.ts';
+
+const INSTALL_TIMEOUT_MS = 900_000;
+
+const userCache = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache');
+export const defaultCache: string = join(userCache, 'faultline', 'released');
+
+interface Package {
+  readonly name: string;
+  /** The path of the server; for conda-forge, within its environment. Absent if the adapter needs none. */
+  readonly binary?: string;
+}
+
+const packages: Readonly<Record<Release['from'], Partial<Record<Bug['system'], Package>>>> = {
+  debian: {
+    etcd: { name: 'etcd-server', binary: '/usr/bin/etcd' },
+    galera: { name: 'mariadb-server', binary: '/usr/sbin/mariadbd' },
+    nats: { name: 'nats-server', binary: '/usr/sbin/nats-server' },
+    zookeeper: { name: 'libzookeeper-java' },
+  },
+  'conda-forge': {
+    etcd: { name: 'etcd', binary: 'bin/etcd' },
+    mongodb: { name: 'mongodb', binary: 'bin/mongod' },
+    postgres: { name: 'postgresql', binary: 'bin/postgres' },
+    redis: { name: 'redis-server', binary: 'bin/redis-server' },
+  },
+};
+
+/** Returns the options of `faultline run` that select the release. Throws if it cannot be had. */
+export async function provide(system: Bug['system'], { from, version }: Release, cache: string): Promise<string[]> {
+  const found = packages[from][system];
+  if (found === undefined) throw new Error(`no package of ${from} is listed for ${system}`);
+  const folder = resolve(cache, `${found.name}-${version}`);
+  const binary = found.binary && resolve(folder, found.binary);
+  if (from === 'debian') await demandInstalled(found.name, version);
+  else if (!existsSync(binary ?? folder)) await install(`${found.name}=${version}`, folder);
+  return binary === undefined ? [] : ['--binary', binary];
+}
+
+async function demandInstalled(name: string, version: string): Promise<void> {
+  const { stdout } = await execa('dpkg-query', ['--status', name], { reject: false });
+  const installed = /^Version: (?:\d+:)?([\d.]+)/m.exec(stdout ?? '')?.[1] ?? 'none';
+  if (`${installed}.`.startsWith(`${version}.`)) return;
+  throw new Error(`expected Debian 12's ${name} ${version}, found ${installed}; install it, or choose other bugs with --only`);
+}
+
+async function install(release: string, folder: string): Promise<void> {
+  console.error(`installing ${release} in ${folder}`);
+  const args = ['create', '--yes', '--quiet', '--prefix', folder, '--override-channels', '--channel', 'conda-forge', release];
+  try {
+    await execa('micromamba', args, { timeout: INSTALL_TIMEOUT_MS });
+  } catch (cause) {
+    rmSync(folder, { recursive: true, force: true });
+    throw cause;
+  }
+}

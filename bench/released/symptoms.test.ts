@@ -1,0 +1,66 @@
+import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { makeFolder } from '../../src/test-resources.ts';
+import { bugs } from './bugs.ts';
+import { readViolations, shows } from './symptoms.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+
+interface StoredRun {
+  readonly finding: object;
+  readonly outcome?: string;
+  readonly faults?: readonly object[];
+  readonly log?: string;
+}
+
+/** Stores the run, and returns the bugs of the system that it counts for. */
+function bugsShown(system: string, { finding, outcome = 'violation', faults = [], log = '' }: StoredRun): string[] {
+  const resultsFolder = mkdtempSync(join(folder.path, 'results-'));
+  const run = join(resultsFolder, system, '20260101T000000.000Z-1');
+  mkdirSync(join(run, 'logs'), { recursive: true });
+  symlinkSync(run, join(resultsFolder, system, 'latest'));
+  writeFileSync(join(run, 'logs/n1.log'), log);
+  const results = { checker: { verdict: 'invalid', findings: [{ message: '', ...finding }] } };
+  writeFileSync(join(run, 'verdict.json'), JSON.stringify({ outcome, faults, results }));
+  const candidates = bugs.filter((bug) => bug.system === system);
+  return readViolations(resultsFolder).flatMap((violation) => {
+    return candidates.filter(({ symptoms }) => symptoms.some((symptom) => shows(violation, symptom))).map(({ name }) => name);
+  });
+}
+
+function anomaly(kind: string): object {
+  return { rule: 'not-linearizable', evidence: { anomaly: { kind } } };
+}
+
+it('counts neither another finding nor an inconclusive run', () => {
+  expect(bugsShown('postgres', { finding: { rule: 'g2-item' } })).toEqual(['postgres-write-skew']);
+  expect(bugsShown('postgres', { finding: { rule: 'node-died' } })).toEqual([]);
+  expect(bugsShown('postgres', { finding: { rule: 'g2-item' }, outcome: 'inconclusive' })).toEqual([]);
+  expect(bugsShown('nats', { finding: anomaly('lost-write') })).toEqual([]);
+});
+
+it('demands that the fault of the report took effect', () => {
+  const finding = anomaly('stale-read');
+  expect(bugsShown('etcd', { finding, faults: [{ kind: 'pause', state: 'in-force' }] })).toEqual(['etcd-paused-read']);
+  expect(bugsShown('etcd', { finding, faults: [{ kind: 'pause', state: 'idle' }] })).toEqual([]);
+});
+
+it.each([
+  ['Got zxid 0x2000000af expected 0x10000007c', 'zookeeper-gap-in-log'],
+  ['Got zxid 0x2000000af expected 0x1', 'zookeeper-diff-sync'],
+  ['Got zxid 0x200000001 expected 0x10000007c', 'zookeeper-diff-sync'],
+])('counts a lost write after "%s" only as %s', (line, name) => {
+  const log = `Getting a diff from the leader 0x2000000b0\n${line}\n`;
+  expect(bugsShown('zookeeper', { finding: anomaly('lost-write'), log })).toEqual([name]);
+});
+
+it.each([
+  ['lost leader', ['etcd-restore-deadlock']],
+  ['restored mvcc store', []],
+  ['finished restoring mvcc store', []],
+  ['etcd Version: 3.4.7', []],
+])('counts a stuck etcd whose restore is followed by "%s" as %j', (line, names) => {
+  expect(bugsShown('etcd', { finding: { rule: 'no-convergence' }, log: `restoring mvcc store\n${line}\n` })).toEqual(names);
+});
