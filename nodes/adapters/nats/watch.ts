@@ -6,46 +6,42 @@ import type { JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { AttemptResult, System } from '../../../src/core/index.ts';
 import { asyncClient, error, type OpenStream, ok, Watcher } from '../../../src/system/index.ts';
+import { connect, hadNoReceiver, replicaCount, stream } from './connection.ts';
 
 const prefix = 'changes.';
 const HEARTBEAT_MS = 500;
 
-export function watchClient(stream: string): System['client'] {
-  return asyncClient(({ nodes, state = {} }) => ({
-    async open({ host, port }) {
-      const [transport, jetstream] = await Promise.all([import('@nats-io/transport-node'), import('@nats-io/jetstream')]);
-      const nats = await transport.connect({ servers: `${host}:${port}`, reconnect: false, ignoreClusterUpdates: true, timeout: 2000 });
-      try {
-        const manager = await jetstream.jetstreamManager(nats, { timeout: 2000, checkAPI: false });
-        if (state['hasBucket'] !== true)
-          await manager.streams.add({ name: stream, subjects: [`${prefix}*`], num_replicas: Math.min(3, nodes.length) });
-        state['hasBucket'] = true;
-        return { nats, manager, watcher: new Watcher(consumerOf(nats, manager, stream)) };
-      } catch (cause) {
-        await nats.close();
-        throw cause;
-      }
-    },
-    async attempt({ manager, watcher }, { f, key, value }) {
-      if (f === 'watch') return watcher.next(value);
-      if (f !== 'compact') return publish(manager, `${prefix}${key}`, f === 'put' ? JSON.stringify(value) : '');
-      // Old servers take the sequence 1 for "everything".
-      if (Number(value) > 1) await manager.streams.purge(stream, { seq: Number(value) });
-      return ok();
-    },
-    close({ nats, watcher }) {
-      watcher.close();
-      return nats.close();
-    },
-  }));
-}
+export const watchClient: System['client'] = asyncClient(({ nodes, state = {} }) => ({
+  async open(address) {
+    const { nats, manager } = await connect(address);
+    try {
+      if (state['hasBucket'] !== true)
+        await manager.streams.add({ name: stream, subjects: [`${prefix}*`], num_replicas: replicaCount(nodes) });
+      state['hasBucket'] = true;
+      return { nats, manager, watcher: new Watcher(consumerOf(nats, manager)) };
+    } catch (cause) {
+      await nats.close();
+      throw cause;
+    }
+  },
+  async attempt({ manager, watcher }, { f, key, value }) {
+    if (f === 'watch') return watcher.next(value);
+    if (f !== 'compact') return publish(manager, `${prefix}${key}`, f === 'put' ? JSON.stringify(value) : '');
+    // Old servers take the sequence 1 for "everything".
+    if (Number(value) > 1) await manager.streams.purge(stream, { seq: Number(value) });
+    return ok();
+  },
+  close({ nats, watcher }) {
+    watcher.close();
+    return nats.close();
+  },
+}));
 
 async function publish(manager: JetStreamManager, subject: string, data: string): Promise<AttemptResult> {
   try {
     return ok((await manager.jetstream().publish(subject, data)).seq);
   } catch (cause) {
-    // The library's name for a message that had no receiver, as during an election.
-    if (Object(cause).name === 'JetStreamNotEnabled') return error('no-leader');
+    if (hadNoReceiver(cause)) return error('no-leader');
     throw cause;
   }
 }
@@ -54,7 +50,7 @@ async function publish(manager: JetStreamManager, subject: string, data: string)
  * A push consumer without acknowledgements. NATS may lose a message on its way, or the consumer with its server. So a gap in the consumer's
  * own numbering, or silence, breaks the stream, as it does for the ordered consumers of NATS's libraries.
  */
-function consumerOf(nats: NatsConnection, manager: JetStreamManager, stream: string): OpenStream {
+function consumerOf(nats: NatsConnection, manager: JetStreamManager): OpenStream {
   return async (from, emit, signal) => {
     const inbox = `_INBOX.${crypto.randomUUID()}`;
     const silence = setTimeout(() => emit(new Error('the consumer is silent')), 3 * HEARTBEAT_MS);

@@ -1,0 +1,41 @@
+/** The faults that one connection carries out at once. */
+import { randomBytes } from 'node:crypto';
+import type { Json, ServiceFault } from '../../../src/core/index.ts';
+import { asOperator, type Connection, keyPrefix, refusal, stream } from './connection.ts';
+
+/** Together the fillers exceed 8 MiB, above which every replica cuts its Raft log. */
+const FILLER_COUNT = 20;
+const FILLER_BYTES = 500_000;
+/** The bucket keeps only the last value of a key, so a catch-up has both large messages and gaps. */
+const FILLER_KEY_COUNT = 4;
+
+export const streamUpdate: ServiceFault = {
+  description: 'changes the description of the stream',
+  isInstant: true,
+  begin: ({ host, ports }) => asOperator({ host, port: ports.client }, updateDescription),
+};
+
+export const snapshot: ServiceFault = {
+  description: 'writes large values until the replicas replace their logs by snapshots',
+  purpose: 'snapshot',
+  target: 'leader',
+  isInstant: true,
+  minNodes: 2,
+  timeoutMs: 45_000,
+  begin: ({ host, ports }) => asOperator({ host, port: ports.client }, writeFillers),
+};
+
+export async function updateDescription({ manager }: Connection): Promise<Json> {
+  const description = `updated at ${new Date().toISOString()}`;
+  await manager.streams.update(stream, { description });
+  return { description };
+}
+
+async function writeFillers({ manager }: Connection): Promise<Json> {
+  const { config } = await manager.streams.info(stream);
+  if (!config.subjects.includes(`${keyPrefix}>`)) throw refusal('the watchers of the stream would see the large values');
+  // Newer servers compress large entries, so the bytes are random.
+  const filler = randomBytes(FILLER_BYTES);
+  for (let i = 0; i < FILLER_COUNT; i += 1) await manager.jetstream().publish(`${keyPrefix}filler.${i % FILLER_KEY_COUNT}`, filler);
+  return { writtenBytes: FILLER_COUNT * FILLER_BYTES };
+}
