@@ -224,6 +224,8 @@ export interface NodeActivity {
   readonly recovered: ReadonlyMap<NodeId, string>;
   /** The nodes that were restarted first, with both faults. */
   readonly restartedBeforeRecovery: ReadonlyMap<NodeId, { readonly broken: string; readonly restarted: string }>;
+  /** Like `behind`, whether the node has answered or not. */
+  lacksProgress(node: NodeId): boolean;
   hasAnswered(node: NodeId): boolean;
   /** Whether the node has ever dialled another one. */
   hasDialled(node: NodeId): boolean;

@@ -104,7 +104,7 @@ export function* demandService(): Script<boolean> {
   return (yield { type: 'demand-service' }) === true;
 }
 
-/** Waits for the nodes that have answered since their fault, but lack what the others had. If one stays behind, the script ends here. */
+/** Waits for the nodes that lack what the others had when their fault ended. If one stays behind, the script ends here. */
 export function* demandCatchUp(): Script {
   yield { type: 'demand-catch-up' };
 }

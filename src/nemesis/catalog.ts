@@ -22,6 +22,12 @@ export const scenarioGroups: readonly Section[] = [
     scenarios: membersOf('failover'),
   },
   {
+    title: 'For databases',
+    introduction:
+      'These are for a system without services, and most need [a few lines in its module](../guides/snapshots-and-members.md). A default run adds `member-returns`, `snapshot-catch-up` and `full-speed` to its time limit, and `unsynced-ack` if it has no failovers. `--scenario all` and `--budget` have all of them. A suite that names its `faults` beside `scenarios: true` has none.',
+    scenarios: membersOf('database'),
+  },
+  {
     title: 'For applications',
     introduction:
       'These are part of [the default of a system with services](applications.md#faults), and of a suite with `nemesis.scenarios: true` and no `interval`. There they need a time limit of at least 20 s. Each has a goal at each service or link where it applies.',

@@ -336,7 +336,7 @@ export class Executor {
   /** The final checks then judge the node as it is. One that is down is the business of another check. */
   *#demandCatchUp(): Task {
     const { plan, activity, isUp } = this.#options.view;
-    const behind = (): NodeId[] => [...activity.behind].filter(isUp);
+    const behind = (): NodeId[] => plan.system.nodes.filter((node) => isUp(node) && activity.lacksProgress(node));
     const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
     if (!(yield* this.#waitFor(() => behind().length === 0, bound))) this.#stuckNodes = behind();
   }

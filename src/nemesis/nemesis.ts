@@ -54,7 +54,6 @@ export interface NemesisOptions {
   readonly whoServes?: WhoServes;
   /** The kinds of faults that the system defines. Default: none. */
   readonly faults?: Readonly<Record<string, ServiceFault>>;
-  readonly onStepDone?: (report: FaultReport) => void;
 }
 
 /** The executor's hold on a cluster: it resolves, applies, undoes and proves single steps, and chooses none. It uses no promises, and no time but the cluster's. */
@@ -158,7 +157,6 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     inForce: reportHealed,
     done(step) {
       if (step.beganAtMs === undefined) for (const waiter of waiting.take(step)) waiter.never(neverBegan(step));
-      options.onStepDone?.(step.report());
       reportHealed();
       whenDone.get(step)?.();
     },

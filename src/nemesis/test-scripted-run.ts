@@ -102,6 +102,7 @@ export class ScriptedRun {
         behind: new Set(),
         recovered: new Map(),
         restartedBeforeRecovery: new Map(),
+        lacksProgress: () => false,
         hasAnswered: () => true,
         hasDialled: () => true,
         workedAtMs: () => this.nowMs,

@@ -64,6 +64,35 @@ export class GoalSystems {
     );
   }
 
+  /** A store with snapshots and members. Its fault for members is that of the guide. */
+  roster(flaw: string, fields = ''): string {
+    const guide = readFileSync(new URL('../../../docs/guides/snapshots-and-members.md', import.meta.url), 'utf8');
+    const [snapshots, , members] = [...guide.matchAll(/```js\n(.*?)```/gs)].map(([, code]) => `({ ${code} })`);
+    return this.#write(
+      'mjs',
+      `import { defineSystem, error, httpClient, majority, ok, sameStatus } from 'faultline/system';
+      export default defineSystem({
+        name: 'roster', operations: ['read', 'write'], converged: sameStatus('index'), whoServes: majority, config: { joins: false },
+        faults: { snapshot: { ...${snapshots}.faults.snapshot, target: 'leader' }, ...${members}.faults },
+        readStatus: (status) => ({ ...${members}.readStatus(status), installedSnapshots: status.installedSnapshots }),
+        launch: ({ node, ports, peers, dataFolder, config }) => ({
+          file: process.execPath,
+          args: [${JSON.stringify(join(this.folder, 'roster.mjs'))}],
+          env: {
+            NODE: node, CLIENT_PORT: String(ports.client), PEER_PORT: String(ports.peer), LEADER: peers.n1 ?? '',
+            DATA: dataFolder, FLAW: '${flaw}', JOINS: String(config.joins),
+          },
+          listens: { client: ports.client, peer: ports.peer },
+        }),
+        client: httpClient({
+          request: ({ f, key, value }) => ({ method: 'POST', path: ['', f, key, encodeURIComponent(JSON.stringify(value))].join('/') }),
+          result: (_, { status, body }) => (status === 200 ? ok(body.value) : error('not-leader')),
+        }),
+        ${fields}
+      });`,
+    );
+  }
+
   /** Replicas with a bug that only their own scenario `lonely` triggers. */
   withLonelyReplica(): string {
     return this.replicas(

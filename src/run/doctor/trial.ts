@@ -22,7 +22,7 @@ import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import type { Expansion } from '../plan/expand.ts';
-import type { TriedStep } from './try-faults.ts';
+import type { TriedStep } from './tried-step.ts';
 
 /** How long a client tries an operation, and how long nodes may take to exchange something or to agree. */
 const WAIT_MAX_MS: Ms = 10_000;

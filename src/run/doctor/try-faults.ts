@@ -1,34 +1,35 @@
 /** Tries each fault that is possible here on a running cluster, one after the other and under load, with the proofs that a run uses. */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { LocalCluster } from '../../cluster/local/index.ts';
 import {
-  type Done,
   describeExit,
   FaultlineError,
   type FaultReport,
   type FaultStep,
   faultKindOf,
   type HistoryEvent,
+  isForScenarios,
   isReservedKind,
-  type Json,
+  type JsonObject,
   type Ms,
   messageOf,
   type NodeId,
-  type NodeObservation,
   needsData,
   nodesForClients,
   notesDurable,
-  serviceOf,
   servicePlanOf,
   stateUnder,
 } from '../../core/index.ts';
-import { createNemesis, type Nemesis, unmetNeed } from '../../nemesis/index.ts';
+import { createNemesis, FAILOVER_NODES_MIN, type Nemesis, unmetNeed } from '../../nemesis/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { FaultCheck } from '../checks/fault-check.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { awaitConvergence, convergenceBound } from '../phases/core-phase.ts';
-import { askNodes } from '../phases/statuses.ts';
 import { type Expansion, faultSupport } from '../plan/expand.ts';
+import type { NodeReports } from './node-reports.ts';
+import type { TriedStep } from './tried-step.ts';
+import { PurposeTrial } from './try-purposes.ts';
 
 /**
  * The random faults of Faultline's own faults that are tried. Those that may end a node come last. Faults that destroy data are left out, and so
@@ -37,17 +38,9 @@ import { type Expansion, faultSupport } from '../plan/expand.ts';
 const tried: readonly string[] = ['partition-isolate', 'pause', 'kill', 'restart', 'power-cut', 'slow-disk', 'failed-fsync', 'full-disk'];
 /** Long enough for every client to send a request meanwhile. */
 const FAULT_MS: Ms = 600;
+const POLL_MS: Ms = 100;
 const ATTEMPT_TIMEOUT_MS: Ms = 250;
 const OPERATIONS_PER_CLIENT_SECOND = 50;
-
-/** One thing that a system must be able to do before it can be tested. `advice`: what to change; it may follow a success too. */
-export interface TriedStep {
-  readonly what: string;
-  readonly works: boolean;
-  readonly advice?: string;
-  /** The step has shown a failure of the program, which a run would report as a violation. */
-  readonly isFinding?: true;
-}
 
 /** The node's own last words. */
 export function describeFailure(error: Error): string {
@@ -65,13 +58,14 @@ function withLastLines(sentence: string, lastLines: readonly string[]): string {
 export async function tryFaults(
   expansion: Expansion,
   cluster: LocalCluster,
+  reports: NodeReports,
   separateDisks: boolean,
   report: (step: TriedStep) => void,
 ): Promise<void> {
   const { plan, system } = expansion;
   const { nodes, config } = plan.system;
   const support = faultSupport(system, plan.world, config);
-  const trial = new FaultTrial(expansion, cluster);
+  const trial = new FaultTrial(expansion, cluster, reports);
   for (const name of [...Object.keys(system.catalog.faults ?? {}), ...tried].sort((a, b) => Number(endsNodes(a)) - Number(endsNodes(b)))) {
     const randomFault = support.randomFaults.get(name);
     if (randomFault === undefined || randomFault.minNodes > nodes.length) continue;
@@ -95,6 +89,12 @@ function endsNodes(name: string): boolean {
   return name === 'failed-fsync' || name === 'full-disk';
 }
 
+function runToEnd(step: FaultStep, nemesis: Nemesis): Promise<FaultReport> {
+  return new Promise((resolve) => {
+    const running = nemesis.add(step, () => setImmediate(() => resolve(running.report())));
+  });
+}
+
 class FaultTrial {
   /** The cluster has not recovered from a fault, so no other can be tried. */
   isOver = false;
@@ -104,13 +104,15 @@ class FaultTrial {
   readonly #cluster: LocalCluster;
   readonly #recorder: Recorder;
   readonly #faultCheck: FaultCheck;
-  readonly #observations = new Map<NodeId, NodeObservation>();
+  readonly #reports: NodeReports;
+  /** The settings with which nodes start since they were emptied. */
+  readonly #rebuiltWith = new Map<NodeId, JsonObject | undefined>();
   #nemesis: Nemesis | undefined;
   /** How a node has last failed to start during the current fault. */
   #failedStart: string | undefined;
 
-  constructor(expansion: Expansion, cluster: LocalCluster) {
-    const { plan, system, workload } = expansion;
+  constructor(expansion: Expansion, cluster: LocalCluster, reports: NodeReports) {
+    const { plan, workload } = expansion;
     const concurrency = 2 * plan.system.nodes.length;
     const times = { attemptTimeoutMs: ATTEMPT_TIMEOUT_MS, operationTimeoutMs: ATTEMPT_TIMEOUT_MS };
     const load = { ...plan.load, ...times, concurrency, ratePerSecond: concurrency * OPERATIONS_PER_CLIENT_SECOND };
@@ -122,17 +124,17 @@ class FaultTrial {
       if (event.type === 'ok' && workload.operations[event.f]?.readOnly !== true) this.serving = event.node ?? this.serving;
     };
     this.#recorder = new Recorder(cluster.clock, [(event) => this.#faultCheck.event(event), noteServing]);
+    this.#reports = reports;
     cluster.observe({
-      died: ({ node, diskFailed, isStarting, how, lastLines }) => {
+      died: (death) => {
+        if (this.#nemesis?.acceptsExit(death) === true) return;
+        const { node, diskFailed, isStarting, how, lastLines } = death;
         if (isStarting === true) this.#failedStart = withLastLines(`${node} ${describeExit(how)} while it started again`, lastLines);
         this.#nemesis?.died(node, diskFailed);
       },
       late: ({ node, isReady, waitedMs, lastLines, lastFailure }) => {
         if (isReady || lastFailure?.isException === true) return;
         this.#failedStart = withLastLines(`${node} was started again, and was not ready within ${formatDuration(waitedMs)}`, lastLines);
-      },
-      trace: (item) => {
-        if (item.kind === 'event') this.#observe(item.event.node, serviceOf(system, item.event.node).observation.observe?.(item.event));
       },
     });
   }
@@ -143,7 +145,9 @@ class FaultTrial {
     this.#failedStart = undefined;
     try {
       await this.#settle();
-      fault = await this.#underLoad(step);
+      const ofPurpose = await this.#tryPurpose(kind);
+      if (ofPurpose !== undefined) return this.#notBack(kind) ?? ofPurpose;
+      fault = await this.#underLoad(kind, (nemesis) => runToEnd(step, nemesis));
     } catch (error) {
       this.isOver = true;
       const { failure } = this.#faultCheck;
@@ -182,47 +186,61 @@ class FaultTrial {
     const cluster = this.#cluster;
     const nodes = plan.system.nodes.filter((node) => cluster.lost(node) === undefined);
     await new Promise((resolve) => awaitConvergence({ cluster, system, asked: () => nodes, bound: convergenceBound(plan) }, resolve));
-    const bodies = await new Promise<ReadonlyMap<NodeId, Json | undefined>>((resolve) => askNodes(cluster, system, nodes, resolve));
-    for (const [node, body] of bodies) if (body !== undefined) this.#observe(node, serviceOf(system, node).observation.readStatus?.(body));
+    await this.#reports.readStatuses(nodes);
   }
 
-  #observe(node: NodeId, observation: Omit<NodeObservation, 'node' | 'atMs'> | undefined): void {
-    if (observation === undefined) return;
-    const observed = { ...this.#observations.get(node), ...observation, node, atMs: this.#cluster.clock.now() };
-    this.#observations.set(node, observed);
-    this.#nemesis?.observe(observed);
+  /** Undefined if no scenario would use the fault on this cluster. */
+  async #tryPurpose(kind: string): Promise<TriedStep | undefined> {
+    const { plan, system } = this.#expansion;
+    const fault = system.catalog.faults?.[kind];
+    const isCluster = plan.system.services === undefined && plan.system.nodes.length >= FAILOVER_NODES_MIN;
+    if (fault === undefined || !isForScenarios(fault) || !isCluster) return undefined;
+    return await this.#underLoad(kind, (nemesis) => {
+      const trial = new PurposeTrial(nemesis, plan);
+      return fault.purpose === 'snapshot' ? trial.snapshot(kind, fault) : trial.membership(kind);
+    });
   }
 
   /** The clients first get time to connect: a server that a kill has missed can be reached only by a connection that is already open. */
-  async #underLoad(step: FaultStep): Promise<FaultReport> {
+  async #underLoad<Result>(kind: string, act: (nemesis: Nemesis) => Promise<Result>): Promise<Result> {
     const { plan, system, workload } = this.#expansion;
-    const { args, config } = plan.system;
     const threads = openThreads({ plan, cluster: this.#cluster, system, workload, recorder: this.#recorder, note: () => {} });
-    const scheduled = [{ ...step, when: { atMs: FAULT_MS / 2 } }];
+    let isPolling = isForScenarios(system.catalog.faults?.[kind]);
+    const polls = plan.system.nodes.map(async (node) => {
+      while (isPolling) await Promise.all([this.#reports.readStatuses([node]), delay(POLL_MS)]);
+    });
     for (const thread of threads) thread.start();
     try {
-      return await new Promise<FaultReport>((resolve, reject) => {
-        const nemesis = createNemesis({
-          ...{
-            plan: { ...plan, faults: scheduled },
-            cluster: this.#cluster,
-            faults: system.catalog.faults ?? {},
-          },
-          startOptions: () => ({ args, config }),
-          record: () => {},
-          failed: reject,
-          onStepDone: (fault) => {
-            const healed: Done = (error) => (error === undefined ? resolve(fault) : reject(error));
-            this.#cluster.clock.timer(0, () => nemesis.endAll(healed));
-          },
-        });
-        this.#nemesis = nemesis;
-        for (const observation of this.#observations.values()) nemesis.observe(observation);
-        nemesis.begin(scheduled);
+      await delay(FAULT_MS / 2);
+      return await new Promise<Result>((resolve, reject) => {
+        const nemesis = this.#openNemesis(kind, reject);
+        const heal = (result: Result): void => nemesis.endAll((error) => (error === undefined ? resolve(result) : reject(error)));
+        act(nemesis).then(heal).catch(reject);
       });
     } finally {
-      await Promise.all(threads.map((thread) => new Promise<void>((idle) => thread.stop(idle))));
+      isPolling = false;
+      await Promise.all([...polls, ...threads.map((thread) => new Promise<void>((idle) => thread.stop(idle)))]);
       for (const thread of threads) thread.close();
     }
+  }
+
+  #openNemesis(kind: string, failed: (error: Error) => void): Nemesis {
+    const { plan, system } = this.#expansion;
+    const { args, config } = plan.system;
+    const { faults = {} } = system.catalog;
+    const nemesis = createNemesis({
+      plan: { ...plan, faults: [] },
+      cluster: this.#cluster,
+      faults,
+      startOptions: (node) => ({ args, config: { ...config, ...this.#rebuiltWith.get(node) } }),
+      record: (event, value) => {
+        if (event === 'node-rebuilt') this.#rebuiltWith.set(Object(value).node, faults[kind]?.rebuildWith);
+      },
+      failed,
+    });
+    this.#nemesis = nemesis;
+    this.#reports.passTo(nemesis);
+    nemesis.begin([]);
+    return nemesis;
   }
 }

@@ -27,9 +27,11 @@ import { mapServices, mistakeIn } from '../../system/resolve.ts';
 import { RunSystem } from '../phases/run-system.ts';
 import type { Expansion } from '../plan/expand.ts';
 import { declarationsOf } from '../record/declarations.ts';
+import { NodeReports } from './node-reports.ts';
 import { Stopped, Trial } from './trial.ts';
+import type { TriedStep } from './tried-step.ts';
 import { changeClock, tryWithoutFaults } from './try-cluster.ts';
-import { type TriedStep, tryFaults } from './try-faults.ts';
+import { tryFaults } from './try-faults.ts';
 import { comeBack } from './try-kill.ts';
 
 /** The trial's disks are chosen for these faults. */
@@ -95,12 +97,13 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
         return clients === undefined ? {} : { clients: withResultsSeen(clients, noteMistake) };
       });
       const trial = new Trial({ ...expansion, system: unguarded, workload: runSystem.workload }, cluster, report, secrets);
+      const reports = new NodeReports(cluster, system);
       const written = await tryWithoutFaults(trial);
       if (state.mistake !== undefined) return;
       runSystem.isDisturbed = true;
       await comeBack(trial, written);
       if (separateClocks) await changeClock(trial, written);
-      if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, diskMethod !== 'folder', report);
+      if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, reports, diskMethod !== 'folder', report);
     });
   } catch (error) {
     if (!(error instanceof Stopped)) report({ what: 'the harness', works: false, advice: messageOf(error) || inspect(error) });

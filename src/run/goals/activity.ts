@@ -174,6 +174,10 @@ export class Activity implements NodeActivity {
     this.#startedAtMs.set(node, nowMs);
   }
 
+  lacksProgress(node: NodeId): boolean {
+    return this.awaitingRecovery.has(node) && this.#catchUp.isBehind(node);
+  }
+
   hasAnswered(node: NodeId): boolean {
     return this.#answeredAtMs.has(node);
   }

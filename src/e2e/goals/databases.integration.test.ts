@@ -1,0 +1,126 @@
+/** The scenarios for databases, on the simulated reference Raft. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { planCampaign } from '../../cli/options/plan-runs.ts';
+import { registry } from '../../scenarios/index.ts';
+import { runCli } from '../support/test-cli.ts';
+import { type GoalRun, GoalSystems } from './test-systems.ts';
+
+const systems = new GoalSystems();
+afterAll(() => systems.remove());
+
+function simulate(...options: string[]) {
+  return systems.run('--world', 'simulated', '--seed', '1', ...options);
+}
+
+function once(scenario: string, ...options: string[]) {
+  return simulate('--scenario', scenario, '--time-limit', '2s', ...options);
+}
+
+function write(name: string, text: string): string {
+  writeFileSync(join(systems.folder, name), text);
+  return join(systems.folder, name);
+}
+
+function raftWith(name: string, fields: string): string {
+  const module = new URL('../../../dist/nodes/raft/system.js', import.meta.url);
+  return write(
+    `${name}.mjs`,
+    `import { raft } from '${module}'; export default { ...raft, name: '${name}', defaultWorkload: 'kv', ${fields} };`,
+  );
+}
+
+function namesIn({ verdict }: GoalRun, wanted: string): string[] {
+  return (verdict.scenarios ?? []).filter(({ state }) => state === wanted).map(({ scenario }) => scenario);
+}
+
+it.each([
+  ['member-returns', 'learners-counted'],
+  ['change-in-partition', 'next-change-too-early'],
+  ['snapshot-catch-up', 'conflict-kept-behind-snapshot'],
+  ['snapshot-restart', 'snapshot-without-sessions'],
+  ['interrupted-transfer', 'snapshot-without-sessions'],
+  ['interrupted-compaction', 'snapshot-without-sessions'],
+  ['outdated-snapshot', 'older-snapshot-installed'],
+  ['candidate-restarts', 'vote-forgotten'],
+  ['system-faults', 'members-changed-in-one-step'],
+])('%s passes correct nodes, and finds %s', async (scenario, bug) => {
+  expect(await once(scenario)).toMatchObject({ code: 0 });
+  expect(await once(scenario, '--bug', bug)).toMatchObject({ code: 1 });
+});
+
+it('unsynced-ack shows the clients of one node a write that was not synced', async () => {
+  const options = ['--nodes', '1', '--checkers', 'linearizability'];
+  expect(await once('unsynced-ack', ...options)).toMatchObject({ code: 0 });
+  expect(await once('unsynced-ack', ...options, '--bug', 'leader-counts-unsynced')).toMatchObject({ code: 1 });
+});
+
+it('judges a node that stays behind before a repeat can repair it', async () => {
+  const { verdict } = await simulate('--scenario', 'candidate-restarts', '--bug', 'newer-term-in-reply-ignored', '--rate', '50');
+  expect(verdict.results['liveness']?.findings[0]).toMatchObject({ rule: 'no-convergence' });
+});
+
+it('a default run has a snapshot, a new member and full speed, names the rest, and can be checked again', async () => {
+  const run = await simulate();
+  expect(namesIn(run, 'tested')).toEqual(expect.arrayContaining(['snapshot-catch-up', 'member-returns', 'full-speed']));
+  expect(run.stdout).toMatch(/not tested +the faults leadership-transfer, snapshot/);
+  expect(run.stdout).toMatch(/not tested +the scenarios .*change-in-partition/);
+  const fullSpeed = run.verdict.scenarios?.find(({ scenario }) => scenario === 'full-speed');
+  const { fromMs = 0, toMs = 0 } = fullSpeed?.spans[0] ?? {};
+  const perSecond = (1000 * Number.parseInt(fullSpeed?.detail.replace(',', '') ?? '', 10)) / (toMs - fromMs);
+  expect(perSecond).toBeGreaterThan(5 * run.plan.load.ratePerSecond);
+  expect(await runCli(systems.folder, 'check', 'results/latest')).toMatchObject({ code: 0 });
+});
+
+it('keeps a rate that the user has given', async () => {
+  expect(namesIn(await once('full-speed', '--rate', '50'), 'unavailable')).toEqual(['full-speed']);
+});
+
+it('does not count a catch-up from the log', async () => {
+  const system = raftWith('keeps-log', "faults: { snapshot: { ...raft.faults.snapshot, purpose: 'snapshot' } }");
+  const { code, stdout } = await once('snapshot-catch-up', '--system', system, '--rate', '20');
+  expect(code).toBe(2);
+  expect(stdout).toContain('was not seen to install a snapshot');
+});
+
+it('needs no fault if a setting makes snapshots frequent', async () => {
+  const observe = 'observe: (event) => ({ installedSnapshots: 0, ...raft.observe(event) })';
+  const system = raftWith('frequent', `faults: {}, config: { ...raft.config, snapshotEntries: 10 }, ${observe}`);
+  expect(await once('snapshot-catch-up', '--system', system, '--rate', '100')).toMatchObject({ code: 0 });
+});
+
+it('aims only at nodes that hold a replica', async () => {
+  const observe = "observe: (event) => ({ ...raft.observe(event), hasReplica: !['n4', 'n5'].includes(event.node) })";
+  const { verdict } = await simulate('--system', raftWith('three-of-five', observe), '--nodes', '5', '--scenario', 'slow-catch-up');
+  const partitioned = verdict.faults.filter(({ kind }) => kind === 'partition').flatMap(({ target }) => target);
+  expect(partitioned.length).toBeGreaterThan(5);
+  expect(partitioned.filter((node) => ['n4', 'n5'].includes(node))).toEqual([]);
+});
+
+it('a suite that names its faults keeps its scenarios, and says so', async () => {
+  const suite = {
+    name: 'named',
+    system: 'raft',
+    workload: 'kv',
+    timeLimit: '10s',
+    nemesis: { scenarios: true, faults: ['partition-leader', 'kill'] },
+  };
+  const run = await simulate(write('named.yaml', JSON.stringify(suite)));
+  expect(run.plan.aims).not.toHaveProperty('databaseScenarios');
+  expect(run.stdout).toMatch(/not tested +the scenarios for databases/);
+});
+
+it('the second run of a budget has each scenario and each fault of the system', async () => {
+  const flags = { bug: [], env: [], reporter: [], results: 'results', seed: '1', budget: '1m', nodes: 5 };
+  const { more } = await planCampaign([], { ...flags, world: 'simulated' }, {});
+  const second = more?.next().value ?? undefined;
+  const { code, verdict } = await systems.run(write('second.json', JSON.stringify(second?.expansion.plan)));
+  expect(code).toBe(0);
+  const attempted = (verdict.scenarios ?? []).filter(({ spans }) => spans.length > 0).map(({ scenario }) => scenario);
+  const wanted = registry.filter(({ group }) => group === 'failover' || group === 'database').map(({ scenario }) => scenario.name);
+  expect(attempted).toEqual(expect.arrayContaining(wanted));
+  expect(verdict.faults.map(({ kind }) => kind)).toEqual(
+    expect.arrayContaining(Object.keys(second?.expansion.system.catalog.faults ?? {})),
+  );
+});
