@@ -69,10 +69,7 @@ const SHORTFALL_MAX = { init: 3, all: 0 } as const;
 const worlds: readonly string[] = ['simulated', 'local', 'namespaces'];
 const checkerSets: readonly CheckerSet[] = [
   { name: 'all checkers', has: () => true },
-  {
-    name: 'linearizability and liveness',
-    has: (checker) => checker === 'linearizability' || checker === 'liveness',
-  },
+  { name: 'linearizability and liveness', has: needsNoTrace },
 ];
 
 const { values: options } = parseArgs({
@@ -137,21 +134,39 @@ function commandsFor(seed: number): Command[] {
 }
 
 async function measure(variant: string, command: Command, seed: number): Promise<void> {
+  const run = await runOnce(variant, command, seed);
+  if (run === undefined) return;
+  // `--bail` stops at a finding of the trace, although a later scenario may show the bug to clients.
+  const needsMore = command.row === 'all' && run.outcome === 'violation' && ![...run.findings.keys()].some(needsNoTrace);
+  const untraced = needsMore
+    ? await runOnce(variant, { ...command, args: [...command.args, '--checkers', 'linearizability'] }, seed)
+    : undefined;
+  const outcome = untraced?.outcome === 'broken' ? 'broken' : run.outcome;
+  const whole: Run = { ...run, outcome, findings: new Map([...(untraced?.findings ?? []), ...run.findings]) };
+  runs.push(whole);
+  console.error(describe(whole));
+}
+
+/** Undefined if the benchmark was interrupted. */
+async function runOnce(variant: string, command: Command, seed: number): Promise<Run | undefined> {
   const { build, row } = command;
   const runFolder = join(folder, `${variant}-${build.name}-${row}-${seed}`);
-  mkdirSync(runFolder);
+  mkdirSync(runFolder, { recursive: true });
   const args = ['run', ...command.args, '--world', world, '--seed', `${seed}`, '--results', runFolder];
   args.push('--reporter', `text,json=${join(runFolder, SUMMARY_FILE)}`);
   if (variant !== CONTROL) args.push('--bug', variant);
   const { exitCode, all } = await faultline(build, args);
-  if (interrupted()) return rmSync(runFolder, { recursive: true });
+  if (interrupted()) return void rmSync(runFolder, { recursive: true });
 
   const run: Run = { variant, build: build.name, row, seed, ...resultOf(exitCode, runFolder) };
-  runs.push(run);
-  console.error(describe(run));
   const isFound = variant !== CONTROL && run.outcome === 'violation';
   if (isFound || run.outcome === 'passed') rmSync(runFolder, { recursive: true });
   else keepRun(runFolder, all);
+  return run;
+}
+
+function needsNoTrace(checker: string): boolean {
+  return checker === 'linearizability' || checker === 'liveness';
 }
 
 async function search(variant: string, { build, row }: Command, seed: number): Promise<void> {
@@ -203,7 +218,10 @@ function printSeeds(): void {
   console.log(`
 First finding: the ${clock} time from the start of a run to the last event that its earliest stored
 finding cites, or to the run's end if none cites a time; median of the runs that found their bug.`);
-  if (chosenRows.includes('all')) console.log('The row `all` counts only the first scenario that fails, and the time within its run.');
+  if (chosenRows.includes('all'))
+    console.log(
+      'The row `all` counts only the first scenario that fails, and the time within its run. If only the trace shows the bug, it runs again with `--checkers linearizability`.',
+    );
   if (!chosenRows.includes('default')) console.log('Without the row `default`, no row is compared with it.');
 }
 

@@ -29,6 +29,7 @@ export function createMemberFault(
   const { membership, keeper, cluster, clock } = context;
   const controller = createController({ ...step, changesMembers: true }, context);
   let proof: Proof = { state: 'missing', effect: {}, reason: 'it has not ended' };
+  let wasAnswered = false;
 
   return {
     begin(done) {
@@ -40,6 +41,7 @@ export function createMemberFault(
       membership.change = { step: step.id, node };
       send(begin, (error, answer = null) => {
         const effect = { answer, actions: controller.actions };
+        wasAnswered = error === undefined;
         if (error === undefined) proof = { state: 'in-force', effect };
         else proof = { state: breaksRun(error) ? 'missing' : 'idle', effect, reason: error.message };
         if (error !== undefined) membership.noteUnknownOutcome(node);
@@ -54,6 +56,7 @@ export function createMemberFault(
         controller.undo(done);
       };
       if (proof.state === 'missing') return finish();
+      if (!wasAnswered && membership.isVoter(node) === false) proof = { state: 'in-force', effect: proof.effect };
       emptyIfRemoved(() => addUntil(new Deadline(clock, { ms: Math.max(END_WITHIN_MS, timeoutMs ?? 0) }), finish));
     },
     proof: () => proof,
@@ -73,7 +76,7 @@ export function createMemberFault(
 
   /** Nodes may follow a change that is not committed, so their reports count only together with the answer. */
   function emptyIfRemoved(done: () => void): void {
-    if (rebuildWith === undefined || proof.state !== 'in-force') return done();
+    if (rebuildWith === undefined || !wasAnswered) return done();
     membership.awaitRemoval(node, (isRemoved) => {
       if (!isRemoved) return done();
       controller.actions.push(`rebuild ${node}`);

@@ -45,8 +45,7 @@ export const LEFT_TO_ALL: Obstacle = {
 /** Whether this is a scenario for databases that a default run only names. */
 export function isLeftToAll(plan: Plan, registration: Registration | undefined): boolean {
   if (registration?.group !== 'database' || plan.aims?.databaseScenarios !== 'default' || turnsIn(plan) !== undefined) return false;
-  const { byDefault } = registration;
-  return byDefault === undefined || (byDefault === 'without failovers' && hasGroup(plan, 'failover'));
+  return registration.isDefaultOf?.(plan) !== true;
 }
 
 /** A module's scenario takes the name from one of ours. */

@@ -2,7 +2,7 @@
  * Faultline's own scenarios, and their only registry. They use nothing but `faultline/system`, so a
  * module can copy any of them. `src/nemesis/profiles` decides when each one runs.
  */
-import type { FullScenario } from '../system/index.ts';
+import type { FullScenario, FullScenarioView } from '../system/index.ts';
 import { eachRoundTrip } from './application/each-round-trip.ts';
 import { gracefulStop, startWithoutDependency } from './application/life-cycle.ts';
 import { dependencyDown, dependencyStall } from './application/outages.ts';
@@ -25,7 +25,7 @@ import { recovery } from './coverage/recovery.ts';
 import { totalOutage } from './coverage/total-outage.ts';
 import { candidateRestarts } from './database/candidate-restarts.ts';
 import { interruptedCompaction, unsyncedAck } from './database/crashes.ts';
-import { fullSpeed } from './database/full-speed.ts';
+import { fullSpeed, testsStore } from './database/full-speed.ts';
 import * as members from './database/members.ts';
 import * as snapshots from './database/snapshots.ts';
 import { systemFaults } from './database/system-faults.ts';
@@ -38,8 +38,8 @@ export interface Registration {
   readonly group: ScenarioGroup;
   /** `all` has it only for a system with `services`, only for several nodes without them, or only for nodes that fail over. */
   readonly suits?: 'services' | 'nodes' | 'replicas';
-  /** When a default run has this scenario for databases. The failovers have a power cut of their own. Default: never. */
-  readonly byDefault?: 'always' | 'without failovers';
+  /** Whether a default run has this scenario for databases. Default: it only names it. */
+  isDefaultOf?(plan: FullScenarioView['plan']): boolean;
   /** It ends a run, because a later election would repair a follower that it leaves behind. */
   readonly isClosing?: true;
   /** A run of this scenario alone has it once at each place, because a second time would show nothing more. */
@@ -72,17 +72,18 @@ export const registry: readonly Registration[] = [
   { scenario: logs.figureEight, group: 'failover' },
   { scenario: logs.thirdLeader, group: 'failover', isClosing: true },
   { scenario: logs.slowCatchUp, group: 'failover', isClosing: true },
-  { scenario: members.memberReturns, group: 'database', suits: 'replicas', byDefault: 'always' },
+  { scenario: members.memberReturns, group: 'database', suits: 'replicas', isDefaultOf: () => true },
   { scenario: members.changeInPartition, group: 'database', suits: 'replicas' },
-  { scenario: snapshots.snapshotCatchUp, group: 'database', suits: 'replicas', byDefault: 'always' },
+  { scenario: snapshots.snapshotCatchUp, group: 'database', suits: 'replicas', isDefaultOf: () => true },
   { scenario: candidateRestarts, group: 'database', suits: 'replicas' },
   { scenario: snapshots.snapshotRestart, group: 'database', suits: 'replicas' },
   { scenario: interruptedCompaction, group: 'database' },
   { scenario: snapshots.interruptedTransfer, group: 'database', suits: 'replicas' },
   { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas' },
-  { scenario: unsyncedAck, group: 'database', byDefault: 'without failovers' },
+  // The failovers have a power cut of their own.
+  { scenario: unsyncedAck, group: 'database', isDefaultOf: ({ aims }) => aims?.hasFailovers !== true },
   { scenario: systemFaults, group: 'database' },
-  { scenario: fullSpeed, group: 'database', byDefault: 'always' },
+  { scenario: fullSpeed, group: 'database', isDefaultOf: testsStore },
   { scenario: resetStorm, group: 'coverage', suits: 'services' },
   { scenario: sleepingWorker, group: 'coverage', suits: 'services' },
   { scenario: repeatedKills, group: 'coverage', suits: 'services' },

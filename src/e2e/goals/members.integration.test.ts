@@ -26,9 +26,9 @@ it('empties a removed member that has exited, and starts it with the settings fo
 });
 
 it('reports a removed member that dies of an uncaught error', async () => {
-  const { code, verdict } = await changeMembers('throws');
+  const { code, stdout } = await changeMembers('throws');
   expect(code).toBe(1);
-  expect(verdict.results['crashes']?.findings[0]).toMatchObject({ rule: 'node-died' });
+  expect(stdout).toMatch(/A node crashed: .*no entry for this node/);
 });
 
 it.each(['hides-removal', 'stale-followers'])('adds the node again, but keeps its data, if the store %s', async (flaw) => {

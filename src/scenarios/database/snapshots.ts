@@ -54,7 +54,7 @@ export const snapshotRestart: FullScenario<ServiceView> = {
   name: 'snapshot-restart',
   description:
     'A follower catches up by a snapshot, loses power or is killed just afterwards, and then gets the first chance to lead. Shows a snapshot that is not stored, or that disagrees with the log beside it.',
-  uses: ['partition', 'kill'],
+  uses: ['partition', 'kill', 'kill-all'],
   *run(service, context) {
     const cluster = yield* context.cluster(service);
     const node = cluster.oneOf(cluster.without([cluster.leader()]));
