@@ -7,7 +7,7 @@ import type { Json, OperationContext, OperationKind, Workload } from '../src/cor
 type Step = readonly [f: 'r' | 'append' | 'w', key: string, value: Json];
 
 const STEPS_MAX = 4;
-const CHANGES_PER_KEY = 8;
+const CHANGES_PER_KEY = 4;
 const KEYS_PER_FINAL_READ = 8;
 /** A read before a write shows lost updates. Blind writes test the store's detection of write conflicts by itself. */
 const READ_BEFORE_WRITE_SHARE = 0.75;

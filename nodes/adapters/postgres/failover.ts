@@ -63,11 +63,15 @@ export function isStranded(position: number, segment: string): boolean {
 
 const oldestSegment = "select min(substr(name, 9)) as name, count(*) > 0 as listed from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'";
 
-/** A standby that has just restarted knows how much WAL it has only once it has replayed all of it, and waits for more. */
+/**
+ * A standby that has just restarted knows how much WAL it has only once it has replayed all of it, and waits for more. Only version 12 has
+ * `RecoveryWalAll`.
+ */
 const position = `
   select (greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0')::float8 as lsn,
     not exists (select from pg_stat_wal_receiver) and exists (
-      select from pg_stat_activity where backend_type = 'startup' and wait_event in ('RecoveryWalStream', 'RecoveryRetrieveRetryInterval')
+      select from pg_stat_activity where backend_type = 'startup'
+        and wait_event in ('RecoveryWalAll', 'RecoveryWalStream', 'RecoveryRetrieveRetryInterval')
     ) as settled`;
 
 const promotion = 'select case when pg_is_in_recovery() then pg_promote(true, 1) else true end as promoted';

@@ -21,3 +21,17 @@ it.runIf(hasProgram(orUndefined(() => programOf(defaultConfig, 'postgres')) ?? '
   launchNode();
   expect(existsSync(join(directory, 'postmaster.pid'))).toBe(isKept);
 });
+
+it.each([
+  ['12\n', 'wal_keep_segments=256'],
+  ['13\n', 'wal_keep_size=256MB'],
+])('keeps WAL by the setting that version %j knows', (version, setting) => {
+  const dataFolder = mkdtempSync(join(tmpdir(), 'faultline-version-'));
+  onTestFinished(() => rmSync(dataFolder, { recursive: true }));
+  mkdirSync(join(dataFolder, 'postgres'));
+  writeFileSync(join(dataFolder, 'postgres', 'PG_VERSION'), version);
+  const config = { ...defaultConfig, binary: process.execPath };
+  const start = { node: 'n1', peers: {}, ports: { client: 5432 }, dataFolder, config, args: [] };
+  const { args } = launch(start as unknown as Parameters<typeof launch>[0]);
+  expect(args.filter((arg) => arg.startsWith('wal_keep'))).toEqual([setting]);
+});

@@ -2,7 +2,14 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { FaultlineError, type LaunchCommand, type NodeId, type NodeLaunch, type RunningCluster } from '../../../src/core/index.ts';
+import {
+  FaultlineError,
+  type LaunchCommand,
+  type NodeId,
+  type NodeLaunch,
+  orUndefined,
+  type RunningCluster,
+} from '../../../src/core/index.ts';
 import type { Configured } from '../../../src/system/index.ts';
 
 export interface PostgresConfig {
@@ -32,6 +39,7 @@ type Launch = Configured<NodeLaunch, PostgresConfig>;
 
 export const RETRY_MS = 100;
 export const WAL_SEGMENT_MIB = 1;
+const KEPT_WAL_MIB = 256;
 export const superuser = 'postgres';
 /** Messages are in English, whatever locales the machine has. */
 const env = { LC_ALL: 'C' };
@@ -55,7 +63,7 @@ export async function setUp({ node, peers, dataFolder, config }: Launch, cluster
     await cluster.whenUp(primary);
     try {
       const source = connectionString(node, [peers[primary] ?? '']);
-      await run('pg_basebackup', ['--dbname', source, '--checkpoint', 'fast', '--write-recovery-conf', '--no-manifest']);
+      await run('pg_basebackup', ['--dbname', source, '--checkpoint', 'fast', '--write-recovery-conf']);
       return;
     } catch (error) {
       // Faults may interrupt the copy. Before the first failover there are none, so the error would only repeat.
@@ -88,7 +96,7 @@ export function launch({ node, peers, ports, dataFolder, config, args }: Launch)
     synchronous_standby_names: others.length === 0 ? '' : `ANY 1 (${others.map((other) => `"${other}"`).join(', ')})`,
     // A standby streams from whichever other node is the primary. A primary ignores this setting.
     primary_conninfo: others.length === 0 ? '' : connectionString(node, Object.values(peers)),
-    wal_keep_size: '256MB',
+    ...walRetention(dataFolder),
     wal_retrieve_retry_interval: `${RETRY_MS}ms`,
   };
   return {
@@ -99,13 +107,19 @@ export function launch({ node, peers, ports, dataFolder, config, args }: Launch)
   };
 }
 
+/** Version 13 has replaced the setting, and a server refuses one that it does not know. */
+function walRetention(dataFolder: string): Record<string, string | number> {
+  const major = orUndefined(() => readFileSync(join(directoryIn(dataFolder), 'PG_VERSION'), 'utf8').trim());
+  return major === '12' ? { wal_keep_segments: KEPT_WAL_MIB / WAL_SEGMENT_MIB } : { wal_keep_size: `${KEPT_WAL_MIB}MB` };
+}
+
 function directoryIn(dataFolder: string): string {
   return join(dataFolder, 'postgres');
 }
 
 function connectionString(node: NodeId, addresses: readonly string[]): string {
   const [hosts, ports] = [0, 1].map((part) => addresses.map((address) => address.split(':')[part]).join(','));
-  return `host=${hosts} port=${ports} user=${superuser} application_name=${node} target_session_attrs=primary sslmode=disable gssencmode=disable`;
+  return `host=${hosts} port=${ports} user=${superuser} application_name=${node} target_session_attrs=read-write sslmode=disable gssencmode=disable`;
 }
 
 /** The path of `postgres`, or of a tool beside it. Debian and Red Hat keep them outside PATH, in a folder for each major version. */

@@ -13,7 +13,7 @@ const status = `
       from (select key, value from kv union all select k, v from faultline) as rows) as data`;
 
 /**
- * An unmodified PostgreSQL (14 or newer). The first node begins as the primary, and the others are its streaming standbys. PostgreSQL never
+ * An unmodified PostgreSQL (12 or newer). The first node begins as the primary, and the others are its streaming standbys. PostgreSQL never
  * replaces a primary by itself: the fault `failover` does what an operator would.
  */
 export const postgres: System = defineSystem({

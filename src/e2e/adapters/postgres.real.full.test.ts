@@ -104,8 +104,8 @@ describe.skipIf(!isInstalled())('PostgreSQL', () => {
     const args = ['--system', 'postgres', '--nemesis', nemesis, '--time-limit', '10m', '--seed', '1', '--results', results];
     const { child, ended } = startCli(folder.path, ['run', ...args]);
     const file = (name: string) =>
-      (existsSync(join(results, 'own')) ? readdirSync(join(results, 'own')) : [])
-        .map((dir) => read(join(results, 'own', dir, name)))
+      (existsSync(join(results, 'postgres')) ? readdirSync(join(results, 'postgres')) : [])
+        .map((dir) => read(join(results, 'postgres', dir, name)))
         .join('');
     const logs = () => ['n1', 'n2', 'n3'].map((node) => file(`logs/${node}.log`)).join('');
     await until('a promotion', () => logs().includes('received promote request'));
