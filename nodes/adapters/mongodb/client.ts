@@ -1,11 +1,9 @@
-/** The operations of `register`, `kv` and `set` as reads and conditional writes of single documents, through the official driver. */
+/** The client. The operations of `register`, `kv` and `set` are reads and conditional writes of single documents. */
 import type { Collection, Filter, MongoClient, MongoClientOptions } from 'mongodb';
-import { badInput, type Json, type NodeId, type Operation, type System } from '../../../src/core/index.ts';
+import { badInput, type Json, type NodeId, type Operation, type System, transactionOf } from '../../../src/core/index.ts';
 import { type AttemptResult, asyncClient, attemptOnKey, error } from '../../../src/system/index.ts';
-
-export const replicaSet = 'faultline';
-export const databaseName = 'faultline';
-export const collectionName = 'keys';
+import { collectionName, databaseName, driverFor, isOutage, replicaSet } from './driver.ts';
+import { runTransaction } from './transactions.ts';
 
 interface Entry {
   readonly _id: string;
@@ -58,6 +56,8 @@ export const client: System['client'] = asyncClient<{ readonly driver: MongoClie
     async attempt({ driver, node }, operation) {
       if (primary === undefined) return error('no-leader');
       if (primary !== node) return error('not-leader', { hint: primary });
+      const transaction = transactionOf(operation);
+      if (transaction !== undefined) return { ...(await runTransaction(driver, transaction)), node };
       return { ...(await attempt(driver.db(databaseName).collection(collectionName), operation)), node };
     },
     // The driver's pool never gives a connection to a second operation while the first one waits.
@@ -65,13 +65,6 @@ export const client: System['client'] = asyncClient<{ readonly driver: MongoClie
     onClose: () => opened?.then((driver) => driver.close()).catch(() => {}),
   };
 });
-
-/** The names of the nodes are also their host names. */
-export async function driverFor(nodes: readonly NodeId[], options: MongoClientOptions): Promise<MongoClient> {
-  // Loaded here, because no other system needs it.
-  const library = await import('mongodb');
-  return new library.MongoClient(`mongodb://${nodes.join(',')}`, { retryWrites: false, retryReads: false, ...options });
-}
 
 function attempt(entries: Collection<Entry>, operation: Operation): Promise<AttemptResult> {
   const { key: _id = '' } = operation;
@@ -102,12 +95,4 @@ async function update(entries: Collection<Entry>, filter: Filter<Entry>, value: 
     if (isOutage(cause)) return error('leadership-lost');
     throw cause;
   }
-}
-
-/** Whether faults explain the error, so that it needs no warning. This says nothing about the effect of a write. */
-function isOutage(cause: unknown): boolean {
-  const { name, codeName } = Object(cause);
-  const ofDriver = /^(MongoNetwork|MongoServerSelection|MongoPoolCleared|PoolCleared)/;
-  const ofServer = /^(NotWritablePrimary|NotPrimary|PrimarySteppedDown|Interrupted|ShutdownInProgress)/;
-  return ofDriver.test(name) || ofServer.test(codeName);
 }

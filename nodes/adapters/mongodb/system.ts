@@ -1,22 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Db, MongoClient } from 'mongodb';
-import { type DirectedPlan, isJsonObject, type NodeId, type RunningCluster, type RunState, type System } from '../../../src/core/index.ts';
-import { type Configured, defineSystem, majority, sameStatus } from '../../../src/system/index.ts';
-import { client, collectionName, databaseName, driverFor, replicaSet } from './client.ts';
+import type { DirectedPlan, RunningCluster, System } from '../../../src/core/index.ts';
+import { type Configured, defineSystem, majority } from '../../../src/system/index.ts';
+import { client } from './client.ts';
+import { collectionName, databaseName, driverFor, onServer, port, replicaSet } from './driver.ts';
+import { checkpoint, memberRemoval, memberReplacement } from './faults.ts';
+import { defaultConfig, drawSettings, launch } from './server.ts';
+import { converged, readStatus, statusOf } from './status.ts';
 
-const defaultConfig = { binary: 'mongod', writeConcern: 'majority', heartbeatMs: 500, electionMs: 2000 };
-const port = 27_017;
 const RETRY_MS = 100;
-const IDLE_MS = 1000;
-
-const parameters = {
-  // Otherwise a server waits up to 15 s for its clients before it stops.
-  shutdownTimeoutMillisForSignaledShutdown: 0,
-  // Otherwise a secondary waits more than 10 s for a partitioned primary before it replicates from the new one.
-  oplogNetworkTimeoutBufferSeconds: 1,
-  oplogFetcherSteadyStateMaxFetcherRestarts: 0,
-  diagnosticDataCollectionEnabled: false,
-};
 
 const plans: Readonly<Record<string, DirectedPlan>> = {
   'write-concern-1': {
@@ -38,44 +29,41 @@ export const mongodb: System = defineSystem({
   url: 'mongodb://{address}',
   description: 'A MongoDB replica set: the unmodified program `mongod` in your PATH, and the official driver.',
   logPatterns: [/Invariant failure/, /Got signal: (?:4|6|7|8|11) /],
+  snapshotPattern: /"Initial sync done"/,
   config: defaultConfig,
+  drawSettings,
+  // With another write concern, a transaction may have read what is later rolled back.
+  consistency: ({ writeConcern }) => (writeConcern === 'majority' ? 'snapshot-isolation' : 'read-uncommitted'),
   ports: { client: port, peer: port },
   // A replica set has at most seven voting members.
   maxNodes: 7,
   version: ({ binary }) => ({ file: binary, args: ['--version'] }),
-  launch: ({ host, dataFolder, config, args }) => ({
-    file: config.binary,
-    args: [
-      ...['--replSet', replicaSet, '--bind_ip', host, '--dbpath', dataFolder, '--nounixsocket', '--quiet'],
-      ...['--oplogSize', '64', '--wiredTigerCacheSizeGB', '0.25'],
-      // By default the journal takes 200 MB at once.
-      ...['--wiredTigerEngineConfigString', 'log=(file_max=4MB)'],
-      ...Object.entries(parameters).flatMap(([name, value]) => ['--setParameter', `${name}=${value}`]),
-      ...args,
-    ],
-  }),
+  launch,
   ready: ({ node, state = {} }) => onServer(node, state, async (database) => (await database.command({ ping: 1 }))['ok'] === 1),
   bootstrap,
-  status: ({ node, state = {} }) =>
-    onServer(node, state, async (database) => {
-      const { members, term } = await database.admin().replSetGetStatus();
-      const { stateStr } = members.find(({ self }: { self?: boolean }) => self);
-      const { md5 } = await database.command({ dbHash: 1 }, { readPreference: 'nearest' });
-      return { role: stateStr.toLowerCase(), term, data: md5 };
-    }),
-  converged: sameStatus('data'),
+  status: ({ node, state = {} }) => onServer(node, state, statusOf),
+  converged,
   epochName: 'term',
-  readStatus(body) {
-    if (!isJsonObject(body)) return undefined;
-    return { role: String(body['role']), leads: body['role'] === 'primary', epoch: Number(body['term']) };
-  },
+  readStatus,
   whoServes: majority,
   tolerates: (kind) => !['bit-rot', 'truncated-file', 'disk-loss'].includes(kind),
   timing: ({ heartbeatMs, electionMs }) => ({ roundMs: heartbeatMs, failoverMs: [electionMs, 2 * electionMs] }),
-  operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove'],
+  operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'txn', 'transfer'],
   defaultWorkload: 'register',
-  otherWorkloads: ['kv', 'set'],
-  defaultFaults: ['partition-leader', 'kill-leader', 'power-cut', 'power-cut-all', 'delay', 'hold'],
+  otherWorkloads: ['kv', 'set', 'list-append'],
+  faults: { checkpoint, 'member-removal': memberRemoval, 'member-replacement': memberReplacement },
+  defaultFaults: [
+    'partition-leader',
+    'kill-leader',
+    'power-cut',
+    'power-cut-all',
+    'delay',
+    'hold',
+    'slow-disk',
+    'checkpoint',
+    'member-removal',
+    'member-replacement',
+  ],
   durable: true,
   plans,
   client,
@@ -107,35 +95,5 @@ async function bootstrap({ nodes, config, state, signal }: Configured<RunningClu
     }
   } finally {
     await driver.close();
-  }
-}
-
-interface Direct {
-  readonly driver: Promise<MongoClient>;
-  calls: number;
-  idle?: NodeJS.Timeout;
-}
-
-/** Talks to this server only, whatever its role. A driver is too costly to open for each probe, so it stays until it fails or is idle. */
-async function onServer<T>(node: NodeId, state: RunState, act: (database: Db) => Promise<T>): Promise<T> {
-  state[node] ??= {
-    driver: driverFor([node], { directConnection: true, serverSelectionTimeoutMS: 2000, socketTimeoutMS: 30_000 }),
-    calls: 0,
-  };
-  const direct = state[node] as Direct;
-  const close = (): void => {
-    if (state[node] === direct) delete state[node];
-    direct.driver.then((driver) => driver.close()).catch(() => {});
-  };
-  clearTimeout(direct.idle);
-  direct.calls += 1;
-  try {
-    return await act((await direct.driver).db(databaseName));
-  } catch (cause) {
-    if (Object(cause).name !== 'MongoServerError') close();
-    throw cause;
-  } finally {
-    direct.calls -= 1;
-    if (direct.calls === 0) direct.idle = setTimeout(close, IDLE_MS);
   }
 }

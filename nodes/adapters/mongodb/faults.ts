@@ -1,0 +1,135 @@
+/**
+ * What an operator does to a replica set. No change of members uses `force`, which may undo majority writes. No fault has the purpose
+ * `snapshot`, because lag never causes an initial sync: only an empty member makes one.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Db } from 'mongodb';
+import { type ControlledCluster, type Json, messageOf, type NodeId, type RunState, type ServiceFault } from '../../../src/core/index.ts';
+import { isOutage, onServer, port } from './driver.ts';
+import { type Member, nodeOf, storedMembers } from './status.ts';
+
+/** A change waits this long for a majority. Afterwards it may still take effect. */
+const CHANGE_MS = 3000;
+/** A paused server does not keep that limit. */
+const ANSWER_MS = 5000;
+const CHECKPOINT_MS = 15_000;
+/** A successor must win its election and catch up before it accepts a change. */
+const SUCCESSOR_MS = 5000;
+const POLL_MS = 100;
+const STEP_DOWN_SECONDS = 3;
+
+/** The errors of a change that comes too early, has lost a race with another one, or has not reached a majority in time. */
+const passingErrors = new Set([
+  'ConfigurationInProgress',
+  'ConflictingOperationInProgress',
+  'CurrentConfigNotCommittedYet',
+  'ExceededTimeLimit',
+  'MaxTimeMSExpired',
+  'NewReplicaSetConfigurationIncompatible',
+  'NodeNotFound',
+]);
+
+/** It stands in for `compact`, which has nothing to free in files as small as those of a run. */
+export const checkpoint: ServiceFault = {
+  description: 'makes a server write a checkpoint of its data files',
+  purpose: 'compaction',
+  isInstant: true,
+  timeoutMs: 2 * CHECKPOINT_MS,
+  async begin({ node, state = {} }) {
+    const { ok } = await request(node, state, (database) => database.admin().command({ fsync: 1 }), CHECKPOINT_MS);
+    return { ok };
+  },
+};
+
+export const memberRemoval: ServiceFault = {
+  description: 'removes a member from the replica set, and adds it again with its data',
+  purpose: 'membership',
+  isolates: true,
+  minNodes: 3,
+  begin: { control: (cluster) => remove(cluster, { mustEmpty: false }) },
+  end: { control: addAgain },
+};
+
+export const memberReplacement: ServiceFault = {
+  ...memberRemoval,
+  description: 'removes a member from the replica set, deletes its data, and adds it again, so that it makes an initial sync',
+  begin: { control: (cluster) => remove(cluster, { mustEmpty: true }) },
+};
+
+async function remove(cluster: ControlledCluster, { mustEmpty }: { readonly mustEmpty: boolean }): Promise<Json> {
+  const [target = ''] = cluster.targets;
+  cluster.state['mustEmptyMember'] = mustEmpty;
+  // A primary cannot remove itself.
+  const primary = primaryOf(cluster) === target ? await stepDown(cluster, target) : primaryOf(cluster);
+  const version = await reconfigure(primary, cluster.state, (members) => members.filter((member) => nodeOf(member) !== target));
+  return { removed: target, version };
+}
+
+/** Resolves to the successor, once it accepts writes. */
+async function stepDown({ state, signal }: ControlledCluster, node: NodeId): Promise<NodeId> {
+  const hello = (asked: NodeId) => request(asked, state, (database) => database.command({ hello: 1 }));
+  const command = { replSetStepDown: STEP_DOWN_SECONDS, secondaryCatchUpPeriodSecs: STEP_DOWN_SECONDS - 1 };
+  await request(node, state, (database) => database.admin().command(command));
+  for (let waitedMs = 0; waitedMs < SUCCESSOR_MS; waitedMs += POLL_MS) {
+    await delay(POLL_MS, undefined, { signal });
+    const { primary: host } = await hello(node);
+    const successor = host === undefined ? node : nodeOf({ host });
+    if (successor !== node && (await hello(successor))['isWritablePrimary'] === true) return successor;
+  }
+  throw refusal(`${node} has stepped down, but has no successor yet`);
+}
+
+/** Goes on from wherever the change stands. */
+async function addAgain(cluster: ControlledCluster): Promise<Json> {
+  const { state } = cluster;
+  const [target = ''] = cluster.targets;
+  const isTarget = (member: Member): boolean => nodeOf(member) === target;
+  const stored = (await request(primaryOf(cluster), state, storedMembers)).find(isTarget);
+  if (stored?.newlyAdded === true) throw refusal(`${target} does not vote yet`);
+  if (stored === undefined && state['mustEmptyMember'] === true) await cluster.rebuild(target);
+  // From here on, the target may become a voter at any time.
+  state['mustEmptyMember'] = false;
+  await cluster.start(target);
+
+  // Even if the target is still a member, a new version is needed: it overrules a removal whose outcome is unknown.
+  const version = await reconfigure(primaryOf(cluster), state, (members, next) => {
+    if (members.some(isTarget)) return members;
+    // With an id that is used again, others could credit an emptied member with the writes that it had before.
+    return [...members, { _id: cluster.nodes.length + next, host: `${target}:${port}` }];
+  });
+  return { added: target, version };
+}
+
+/** Resolves to the version of the new configuration, once a majority has it. */
+function reconfigure(primary: NodeId, state: RunState, change: (members: Member[], version: number) => Member[]): Promise<number> {
+  return request(primary, state, async (database) => {
+    const { config } = await database.admin().command({ replSetGetConfig: 1 });
+    const version = config.version + 1;
+    const replSetReconfig = { ...config, version, members: change(config.members, version) };
+    await database.admin().command({ replSetReconfig, maxTimeMS: CHANGE_MS });
+    return version;
+  });
+}
+
+function primaryOf(cluster: ControlledCluster): NodeId {
+  const primary = cluster.leader();
+  if (primary === undefined) throw refusal('there is no primary');
+  return primary;
+}
+
+/** Rejects with a refusal if other faults explain the failure. */
+async function request<T>(node: NodeId, state: RunState, act: (database: Db) => Promise<T>, limitMs = ANSWER_MS): Promise<T> {
+  const timeout = delay(limitMs, undefined, { ref: false }).then(() => Promise.reject(refusal(`${node} did not answer in time`)));
+  try {
+    return await Promise.race([onServer(node, state, act), timeout]);
+  } catch (cause) {
+    const { name, codeName } = Object(cause);
+    // A probe that fails closes the shared driver, so the driver's own errors are of many kinds.
+    const isOfDriver = String(name).startsWith('Mongo') && codeName === undefined;
+    throw isOfDriver || isOutage(cause) || passingErrors.has(codeName) ? refusal(messageOf(cause)) : cause;
+  }
+}
+
+function refusal(reason: string): Error {
+  return Object.assign(new Error(reason), { status: 503 });
+}

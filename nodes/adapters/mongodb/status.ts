@@ -1,0 +1,70 @@
+/** What a server says about itself. It also answers while it is removed, empty or recovering, although it then refuses most commands. */
+import type { Db, Document } from 'mongodb';
+import { isJsonObject, type Json, type NodeId, type Observation } from '../../../src/core/index.ts';
+import { sameStatus } from '../../../src/system/index.ts';
+import { collectionName, isOutage } from './driver.ts';
+
+export interface Member {
+  readonly _id: number;
+  readonly host: string;
+  /** It does not vote until the primary has seen it finish its initial sync. */
+  readonly newlyAdded?: boolean;
+}
+
+/** By the errors of `replSetGetStatus`. */
+const rolesOutside: Readonly<Record<string, string>> = { InvalidReplicaSetConfig: 'removed', NotYetInitialized: 'startup' };
+
+/** `dbHash` would lock the database: it would wait for open transactions, and abort new ones meanwhile. */
+const checksum = [{ $group: { _id: null, sum: { $sum: { $mod: [{ $toHashedIndexKey: '$$ROOT' }, 2 ** 31 - 1] } } } }];
+
+export async function statusOf(database: Db): Promise<Json> {
+  const { role, term } = await roleOf(database);
+  if (role !== 'primary' && role !== 'secondary') return { role, term, data: null };
+  try {
+    const voters = (await storedMembers(database)).filter(({ newlyAdded }) => newlyAdded !== true).map(nodeOf);
+    const [total] = await database.collection(collectionName).aggregate(checksum).toArray();
+    return { role, term, voters, data: String(total?.['sum'] ?? 0) };
+  } catch (cause) {
+    // The role has changed meanwhile.
+    if (Object(cause).name === 'MongoServerError' && isOutage(cause)) return { role, term, data: null };
+    throw cause;
+  }
+}
+
+async function roleOf(database: Db): Promise<{ readonly role: string; readonly term: number | null }> {
+  try {
+    const { members, term } = await database.admin().replSetGetStatus();
+    const { stateStr } = members.find(({ self }: Document) => self);
+    return { role: stateStr.toLowerCase(), term };
+  } catch (cause) {
+    const role = rolesOutside[Object(cause).codeName];
+    if (role === undefined) throw cause;
+    return { role, term: null };
+  }
+}
+
+/** `replSetGetConfig` would hide `newlyAdded`. */
+export async function storedMembers({ client }: Db): Promise<readonly Member[]> {
+  const config = await client.db('local').collection('system.replset').findOne();
+  return config?.['members'] ?? [];
+}
+
+export function nodeOf({ host }: Pick<Member, 'host'>): NodeId {
+  return host.slice(0, host.lastIndexOf(':'));
+}
+
+export function readStatus(body: Json): Observation | undefined {
+  if (!isJsonObject(body)) return undefined;
+  const { role, term, voters } = body;
+  return {
+    role: String(role),
+    leads: role === 'primary',
+    ...(typeof term === 'number' && term >= 0 && { epoch: term }),
+    ...(Array.isArray(voters) && { voters: voters.map(String) }),
+  };
+}
+
+/** Members that cannot show their data do not agree. */
+export function converged(bodies: ReadonlyMap<NodeId, Json>): boolean {
+  return [...bodies.values()].every((body) => isJsonObject(body) && body['data'] !== null) && sameStatus('data')(bodies);
+}
