@@ -3,6 +3,7 @@
  * after the first needed one are larger than a third of a snapshot (`LearnerHandler.syncFollower`). So this fault writes more than 500
  * transactions, and enough bytes to begin a new file, which has 1 MiB from the start. Other rejoins keep using both kinds of diff.
  */
+import { setMaxListeners } from 'node:events';
 import type { Json, ServiceFault } from '../../../src/core/index.ts';
 import { inSession, type Server } from './commands.ts';
 import { ANY_VERSION, type Session } from './session.ts';
@@ -24,6 +25,8 @@ export const snapshot: ServiceFault = {
 };
 
 async function fillLog(server: Server): Promise<Json> {
+  // Each session listens to the signal, and Node warns of more than ten listeners.
+  setMaxListeners(0, server.signal);
   await Promise.all(Array.from({ length: SESSION_COUNT }, () => inSession(server, writeFiller)));
   return { writes: SESSION_COUNT * WRITES_PER_SESSION };
 }

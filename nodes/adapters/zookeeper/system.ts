@@ -75,6 +75,7 @@ export const zookeeper: System = defineSystem({
     'power-cut-all',
     'delay',
     'hold',
+    'slow-disk',
     'snapshot',
     'member-removal',
     'member-replacement',
