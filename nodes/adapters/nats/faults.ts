@@ -1,6 +1,6 @@
 /** The faults that one connection carries out at once. */
 import { randomBytes } from 'node:crypto';
-import type { Json, ServiceFault } from '../../../src/core/index.ts';
+import type { ControlledCluster, Json, NodeId, ServiceFault } from '../../../src/core/index.ts';
 import { asOperator, type Connection, keyPrefix, refusal, stream } from './connection.ts';
 
 /** Together the fillers exceed 8 MiB, above which every replica cuts its Raft log. */
@@ -22,7 +22,7 @@ export const snapshot: ServiceFault = {
   isInstant: true,
   minNodes: 2,
   timeoutMs: 45_000,
-  begin: ({ host, ports }) => asOperator({ host, port: ports.client }, writeFillers),
+  begin: { control: forceSnapshot },
 };
 
 export async function updateDescription({ manager }: Connection): Promise<Json> {
@@ -31,11 +31,21 @@ export async function updateDescription({ manager }: Connection): Promise<Json> 
   return { description };
 }
 
-async function writeFillers({ manager }: Connection): Promise<Json> {
+async function forceSnapshot(cluster: ControlledCluster): Promise<Json> {
+  const [leader = ''] = cluster.targets;
+  const away = await asOperator({ host: cluster.host, port: cluster.ports(leader).client }, writeFillers);
+  // A leader sends entries without waiting for a follower, so a connection that outlasts a partition would still deliver them all.
+  for (const node of cluster.nodes.filter((each) => away.includes(each))) cluster.resetConnections(node);
+  return { writtenBytes: FILLER_COUNT * FILLER_BYTES };
+}
+
+/** Returns the followers that have missed the fillers. */
+async function writeFillers({ manager }: Connection): Promise<NodeId[]> {
   const { config } = await manager.streams.info(stream);
   if (!config.subjects.includes(`${keyPrefix}>`)) throw refusal('the watchers of the stream would see the large values');
   // Newer servers compress large entries, so the bytes are random.
   const filler = randomBytes(FILLER_BYTES);
   for (let i = 0; i < FILLER_COUNT; i += 1) await manager.jetstream().publish(`${keyPrefix}filler.${i % FILLER_KEY_COUNT}`, filler);
-  return { writtenBytes: FILLER_COUNT * FILLER_BYTES };
+  const { cluster } = await manager.streams.info(stream);
+  return (cluster?.replicas ?? []).filter(({ lag }) => lag >= FILLER_COUNT).map(({ name }) => name);
 }
