@@ -10,7 +10,7 @@
  *   --against BUILD        another checkout that is installed and built
  *   --builds this,other    default: `other` only with --against
  *   --jobs 1               commands at one time
- *   --cache FOLDER         for the packages; default: faultline/released in the user's cache
+ *   --cache FOLDER         for the packages; default: faultline/released in the user's cache, or for root in /var/cache
  *   --list                 prints the bugs, and runs nothing
  */
 import { chmodSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';

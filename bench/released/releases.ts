@@ -8,7 +8,8 @@ import type { Bug, Release } from './bugs.ts';
 const INSTALL_TIMEOUT_MS = 900_000;
 
 const userCache = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache');
-export const defaultCache: string = join(userCache, 'faultline', 'released');
+/** For root, PostgreSQL runs as `nobody`, who cannot read root's home. */
+export const defaultCache: string = join(process.getuid?.() === 0 ? '/var/cache' : userCache, 'faultline', 'released');
 
 interface Package {
   readonly name: string;
