@@ -38,6 +38,8 @@ async function fillLog(node: ProbedNode): Promise<Json> {
   const entries = fillerEntries(Array.isArray(cmdline) ? cmdline.join(' ') : '');
   if (entries > FILLER_ENTRIES_MAX)
     throw unavailable(`a snapshot needs ${entries} entries, and the limit is ${FILLER_ENTRIES_MAX}: lower the setting snapshotCount`);
+  // A deposed leader fails here, before the long wait.
+  await writeFiller(node, 1);
   await waitForLogRelease(node);
   await writeFiller(node, entries);
   return { entries };
