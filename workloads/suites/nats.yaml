@@ -2,7 +2,7 @@
 #
 # The suite that `faultline run --system nats` uses if none is given. NATS promises neither fresh reads nor that a write survives a power cut.
 name: nats
-description: Three replicas of a bucket under partitions, kills and pauses; about two minutes.
+description: Three replicas of a bucket under partitions, kills and pauses; a few minutes.
 
 system: nats
 nodes: 3
