@@ -38,7 +38,7 @@ describe('--scenario', () => {
   it('keeps to --nemesis and --time-limit', async () => {
     const [entry] = await entriesOf({ scenario: two, nemesis: 'partition', timeLimit: '5s' });
     expect(entry?.nemesis).toMatchObject({ randomFaults: ['partition'], only: { name: 'deposed-leader' } });
-    expect(entry?.open).toEqual(['pace', 'concurrency', 'interval']);
+    expect(entry?.open).toEqual(['pace', 'concurrency', 'rate', 'interval']);
   });
 
   it('does not select the directed plan of a bug', async () => {

@@ -149,11 +149,17 @@ function* leaveBehind(node: NodeId, cluster: ScenarioCluster, context: FullScena
 
 /** A node may refuse for a while, for example because it is still sending its last snapshot. */
 function* compact(fault: SystemFaultView, nodes: readonly NodeId[], cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps {
-  let left = fault.target === 'leader' ? [cluster.leader()] : nodes;
+  const { view } = context;
+  let left = nodes;
   for (let count = 0; count < REQUESTS_MAX && left.length > 0; count += 1) {
     if (count > 0) yield* cluster.rest(1, 1.2);
+    if (fault.target === 'leader') {
+      // A new leader may acknowledge writes before its status has been polled.
+      yield* context.waitFor(() => nodes.includes(view.leaderOf() ?? ''), cluster.longMs);
+      left = [nodes.find((node) => node === view.leaderOf()) ?? (yield* cluster.awaitLeader(nodes))];
+    }
     yield* context.heal(yield* context.inject({ kind: fault.name, target: cluster.targetOf(left) }, { mayBeIdle: true }));
-    const { state, effect } = context.view.faults(fault.name).at(-1)?.report ?? {};
+    const { state, effect } = view.faults(fault.name).at(-1)?.report ?? {};
     const { answers } = Object(effect);
     if (state === 'missing' || (state === 'in-force' && answers === undefined)) return;
     left = left.filter((node) => !Object.hasOwn(Object(answers), node));
