@@ -21,7 +21,7 @@ export interface Bug {
   readonly summary: string;
   /** A violation counts as the bug only if it shows one of these. */
   readonly symptoms: readonly Symptom[];
-  readonly system: 'etcd' | 'galera' | 'mongodb' | 'nats' | 'postgres' | 'redis' | 'zookeeper';
+  readonly system: 'etcd' | 'galera' | 'nats' | 'postgres' | 'redis' | 'zookeeper';
   /** The options of `faultline run` that say what the report is about. None names a fault. */
   readonly options: readonly string[];
   readonly buggy: Release;
@@ -127,18 +127,6 @@ export const bugs: readonly Bug[] = [
     buggy: { from: 'conda-forge', version: '3.4.16' },
     fixedIn: '3.4.21',
     control: { from: 'debian', version: '3.4.23' },
-  },
-  {
-    name: 'mongodb-transactions',
-    chosen: 'known beforehand',
-    report: 'https://jepsen.io/analyses/mongodb-4.2.6',
-    summary: 'transactions break snapshot isolation; the report used shards',
-    symptoms: [{ findings: ['duplicate-elements', 'future-read', 'g1c', 'g-single-item'] }],
-    system: 'mongodb',
-    options: ['--nodes', '3', '--workload', 'list-append'],
-    buggy: { from: 'conda-forge', version: '4.2.6' },
-    fixedIn: '4.2.8',
-    control: { from: 'conda-forge', version: '4.2.8' },
   },
   {
     name: 'etcd-watch-delete',

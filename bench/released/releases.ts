@@ -26,7 +26,6 @@ const packages: Readonly<Record<Release['from'], Partial<Record<Bug['system'], P
   },
   'conda-forge': {
     etcd: { name: 'etcd', binary: 'bin/etcd' },
-    mongodb: { name: 'mongodb', binary: 'bin/mongod' },
     postgres: { name: 'postgresql', binary: 'bin/postgres' },
     redis: { name: 'redis-server', binary: 'bin/redis-server' },
   },

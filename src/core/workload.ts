@@ -134,9 +134,13 @@ export function workloadDefaults({ name, operations, keyCount = 5, operationsPer
   return { name, keyCount, operationsPerRotation, mix, ...(invariants && { invariants }) };
 }
 
-/** The part of a plan that makes clients share their keys. It is empty if `chosen` asks for a rotation. */
-export function keySharing({ changesPerKey }: Workload, chosen: Partial<WorkloadPlan>): Pick<WorkloadPlan, 'changesPerKey'> {
-  return changesPerKey === undefined || chosen.operationsPerRotation !== undefined ? {} : { changesPerKey };
+/** The part of a plan that makes clients share their keys. It is empty if `chosen` asks for a rotation, or if a baseline was measured with one. */
+export function keySharing(
+  { changesPerKey }: Workload,
+  chosen: Partial<WorkloadPlan>,
+  hasOldBaseline = false,
+): Pick<WorkloadPlan, 'changesPerKey'> {
+  return changesPerKey === undefined || chosen.operationsPerRotation !== undefined || hasOldBaseline ? {} : { changesPerKey };
 }
 
 export interface DrawContext {

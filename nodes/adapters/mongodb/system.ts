@@ -29,7 +29,6 @@ export const mongodb: System = defineSystem({
   url: 'mongodb://{address}',
   description: 'A MongoDB replica set: the unmodified program `mongod` in your PATH, and the official driver.',
   logPatterns: [/Invariant failure/, /Got signal: (?:4|6|7|8|11) /],
-  snapshotPattern: /"Initial sync done"/,
   config: defaultConfig,
   drawSettings,
   // With another write concern, a transaction may have read what is later rolled back.

@@ -4,7 +4,6 @@ import {
   BUSY_FACTOR,
   drawItem,
   type FaultStep,
-  keySharing,
   type LoadPlan,
   type Ms,
   type NodeId,
@@ -111,7 +110,6 @@ export function drawWorkload(seed: number, workload: Workload, kept: Partial<Wor
     name,
     keyCount: drawFromTable(seed, 'keys', keyCounts),
     operationsPerRotation: drawFromTable(seed, 'rotation', rotations),
-    ...keySharing(workload, kept),
     mix: Object.fromEntries(mix),
     ...kept,
   };

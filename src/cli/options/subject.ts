@@ -111,7 +111,9 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
     const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
-    const isBuiltIn = suite === undefined || (suite !== given && scenarios !== undefined);
+    const isShipped = suite !== given;
+    const isBuiltIn =
+      suite === undefined || (isShipped && (scenarios !== undefined || suite === defaultSuite(system ?? entry.system, systems)));
     const completed = isBuiltIn
       ? withOpenDefaults(entry, flags)
       : withDefaultFaults(entry, flags, () => defaultEntry(system ?? entry.system, opened));

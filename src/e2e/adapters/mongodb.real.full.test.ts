@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, expect, it, type TestContext } from 'vitest';
-import { mongodb } from '../../../nodes/adapters/mongodb/system.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
 import { runSystem } from './test-systems.ts';
 
@@ -50,5 +49,5 @@ it.for([
   const lines = readFileSync(join(dir, 'logs', `${faults?.[0]?.target[0]}.log`), 'utf8').split('\n');
   const removal = lines.findIndex((line) => line.includes('"newState":"REMOVED"'));
   expect(removal).toBeGreaterThan(0);
-  expect(lines.slice(removal).filter((line) => mongodb.snapshotPattern?.test(line))).toHaveLength(syncCount);
+  expect(lines.slice(removal).filter((line) => line.includes('"Initial sync done"'))).toHaveLength(syncCount);
 });

@@ -2,7 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { drawPlan } from '../../campaign/index.ts';
 import { planCampaign } from '../../cli/options/plan-runs.ts';
+import { subjectOf } from '../../cli/options/subject.ts';
 import { registry } from '../../scenarios/index.ts';
 import { runCli } from '../support/test-cli.ts';
 import { type GoalRun, GoalSystems } from './test-systems.ts';
@@ -123,4 +125,14 @@ it('the second run of a budget has each scenario and each fault of the system', 
   expect(verdict.faults.map(({ kind }) => kind)).toEqual(
     expect.arrayContaining(Object.keys(second?.expansion.system.catalog.faults ?? {})),
   );
+});
+
+it.each(['random', 'swarm'] as const)('with %s, an entry with an older baseline keeps the load that was measured', async (strategy) => {
+  const { entries, systems: known } = await subjectOf('smoke', { bug: [], workload: 'list-append' }, 'simulated');
+  const both = entries.flatMap((entry) => [entry, { ...entry, hasOldBaseline: true as const }]);
+  const [fresh, measured] = both.map((entry) => drawPlan(entry, 1, strategy, { workload: 'list-append' }, known).plan);
+  expect(fresh?.workload).toHaveProperty('changesPerKey');
+  expect(fresh?.aims?.databaseScenarios).toBe(strategy === 'random' ? 'default' : undefined);
+  expect(measured?.workload).not.toHaveProperty('changesPerKey');
+  expect(measured?.aims?.databaseScenarios).toBeUndefined();
 });

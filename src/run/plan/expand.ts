@@ -161,7 +161,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     },
     workload: supported(system, workload, {
       ...workloadDefaults(workload),
-      ...keySharing(workload, entry.workload),
+      ...keySharing(workload, entry.workload, entry.hasOldBaseline),
       ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
       ...entry.workload,
       ...defined({ consistency: levelOf(entry, system, config, [...checkerNames(workload.checkers), ...checkers]) }),
