@@ -42,7 +42,8 @@ it('are drawn for this system only', () => {
     for (let seed = 1; seed <= 200; seed += 1) for (const { kind } of drawPlan(entry, seed, 'swarm').plan.faults) drawn.add(kind);
     return Object.keys(raftFaults).filter((kind) => drawn.has(kind));
   };
-  expect([kinds('raft'), kinds('primary-backup')]).toEqual([Object.keys(raftFaults), []]);
+  const withoutPurpose = Object.keys(raftFaults).filter((kind) => raftFaults[kind]?.purpose === undefined);
+  expect([kinds('raft'), kinds('primary-backup')]).toEqual([withoutPurpose, []]);
 });
 
 it('restarts a node with other settings, which it keeps through a kill and loses when the fault ends', () => {

@@ -34,8 +34,8 @@ export interface RunningCluster {
 export interface ControlledCluster extends RunningCluster {
   /** The nodes that the fault's `target` stands for. */
   readonly targets: readonly NodeId[];
-  /** The node that has last reported to lead, unless it has ended since. */
-  leader(): NodeId | undefined;
+  /** The node that has last reported to lead, unless it has ended since. Faultline always gives it; your own mock may lack it. */
+  leader?(): NodeId | undefined;
   kill(node: NodeId): Promise<void>;
   pause(node: NodeId): Promise<void>;
   /**

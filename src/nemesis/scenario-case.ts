@@ -86,11 +86,17 @@ export class ScenarioCase {
 
   /** What keeps the scenario from running at this place. */
   obstacleAt(place: ScenarioPlace): Obstacle | undefined {
-    if (isLeftToAll(this.view.plan, this.registration)) return LEFT_TO_ALL;
-    const obstacle = this.#missingFaults() ?? this.#unmetNeed(nameOfPlace(place));
-    if (obstacle !== undefined) return obstacle;
+    const { view } = this;
+    const unmet = this.#missingFaults() ?? this.#unmetNeed(nameOfPlace(place));
+    if (!isLeftToAll(view.plan, this.registration)) return unmet ?? this.#declaredObstacle(place, view);
+    // `all` would add faults, but nothing that the module does not declare.
+    const allows = (fault: string): boolean => view.allows(fault) || view.systemFaults.some(({ name }) => name === fault);
+    return unmet ?? this.#declaredObstacle(place, { ...view, allows }) ?? LEFT_TO_ALL;
+  }
+
+  #declaredObstacle(place: ScenarioPlace, view: FullScenarioView): Obstacle | undefined {
     return this.checks.guard('unavailable', () => {
-      const advice = this.scenario.unavailable?.(place, this.view);
+      const advice = this.scenario.unavailable?.(place, view);
       if (advice === undefined) return undefined;
       if (typeof advice !== 'string') throw this.checks.unexpected('a text or undefined', advice);
       return { lack: 'it cannot run with this system and these faults', advice };

@@ -104,7 +104,7 @@ async function startLearner(cluster: ControlledCluster, target: NodeId, { ID }: 
 }
 
 function leaderOf(cluster: ControlledCluster): Endpoint {
-  const leader = cluster.leader();
+  const leader = cluster.leader?.();
   if (leader === undefined) throw unavailable('no node leads');
   return endpointOf(cluster, leader);
 }

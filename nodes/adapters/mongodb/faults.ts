@@ -112,7 +112,7 @@ function reconfigure(primary: NodeId, state: RunState, change: (members: Member[
 }
 
 function primaryOf(cluster: ControlledCluster): NodeId {
-  const primary = cluster.leader();
+  const primary = cluster.leader?.();
   if (primary === undefined) throw refusal('there is no primary');
   return primary;
 }

@@ -76,7 +76,7 @@ interface Configuration {
 
 /** Opening a session is a write, so the configuration has all changes that were committed before. */
 async function atLeader(cluster: ControlledCluster, act: (session: Session, configuration: Configuration) => Promise<void>): Promise<void> {
-  const leader = cluster.leader();
+  const leader = cluster.leader?.();
   if (leader === undefined) throw unavailable('no server leads');
   await inSession(serverOf(cluster, leader), async (session) => {
     await session.logIn(SUPERUSER_LOGIN);

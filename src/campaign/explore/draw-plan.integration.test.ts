@@ -31,9 +31,9 @@ describe.each(strategies)('plans drawn by %s', (strategy) => {
 
   it('include every kind of fault that can be drawn for the system', () => {
     const kinds = new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind)));
-    // The entry names all faults. Only `random` keeps to that: the others leave out what no system survives.
+    // The entry names all faults. Only `random` keeps to that: the others leave out what no system survives, and what scenarios inject.
     const isDrawn = ({ drawn, isUnnoticeable }: AnyFault): boolean =>
-      Object.keys(drawn).length > 0 && (strategy === 'random' || isUnnoticeable !== true);
+      Object.values(drawn).some(({ isOnRequest }) => strategy === 'random' || (isUnnoticeable !== true && isOnRequest !== true));
     const possible = [...Object.entries(faultKinds), ...describeFaults(builtInSystems.get('raft')?.catalog.faults)].filter(([, kind]) =>
       isDrawn(kind),
     );

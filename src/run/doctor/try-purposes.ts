@@ -30,6 +30,8 @@ export class PurposeTrial {
     await delay(AWAY_MS);
     const request = await this.#begin({ id: kind, kind, target: target === 'leader' ? target : this.#others() });
     const { state, reason } = await request.end();
+    const reset = await this.#begin({ id: `after-${kind}`, kind: 'reset', from: [node], to: this.#others(), bothWays: true });
+    await reset.end();
     const countBefore = replicas.snapshotCountOf(node);
     await partition.end();
     if (state !== 'in-force') return { what, works: false, advice: `The fault had no effect: ${reason ?? 'its nodes had ended'}` };

@@ -33,6 +33,9 @@ export function faultsOfDatabaseScenarios(extent: AimsPlan['databaseScenarios'],
     const isInterrupted = fault.purpose === 'compaction' && has(interruptedCompaction);
     if (isForScenarios(fault) || isInterrupted || (has(systemFaults) && fault.liarsMax === undefined)) wanted.push(name);
   }
+  // A partition loses single messages, but only holds the data of a stream.
+  const hasSnapshots = hasFailovers && Object.values(support.faults).some(({ purpose }) => purpose === 'snapshot');
+  if (hasSnapshots && !support.messages) wanted.push('reset');
   const hasUnsyncedAck = has(unsyncedAck) || (only === undefined && !hasFailovers);
   const mayCutPower = isDurable && namedKinds.includes('kill') && isPossible('power-cut-all');
   if (has(interruptedCompaction) || (hasUnsyncedAck && mayCutPower)) wanted.push('slow-disk');

@@ -7,8 +7,7 @@ const common = {
   places: (view: FullScenarioView) => placesOfFaults(view.clusters, faultsFor('membership', view)),
   unavailable({ service, fault }: FaultPlace, view: FullScenarioView): string | undefined {
     if (fault === undefined) return "If its voters can change, declare a fault with `purpose: 'membership'`";
-    const reportsVoters = service.nodes.some((node) => view.replicas.votersOf(node)?.includes(node));
-    return unlessAllowed(fault, view) ?? (reportsVoters ? undefined : 'Let `readStatus` return the names of the `voters`');
+    return unlessAllowed(fault, view) ?? unlessVotersAreNamed(service.nodes, view);
   },
 } as const;
 
@@ -80,4 +79,11 @@ function* awaitRemoval(node: NodeId, kind: string, cluster: ScenarioCluster, con
   if (isRemoved()) return;
   const lack = refusal() === undefined ? `no node reported \`voters\` without ${node}` : `the removal of ${node} failed (${refusal()})`;
   yield* context.giveUp(lack, `Check the fault ${kind} with \`faultline doctor\``);
+}
+
+function unlessVotersAreNamed(nodes: readonly NodeId[], { replicas }: FullScenarioView): string | undefined {
+  if (nodes.some((node) => replicas.votersOf(node)?.includes(node))) return undefined;
+  const reported = nodes.map((node) => replicas.votersOf(node)).find((voters) => voters !== undefined);
+  const advice = `Let \`readStatus\` return the names of the \`voters\`, like ${JSON.stringify(nodes)}`;
+  return reported === undefined ? advice : `${advice}; it returned ${JSON.stringify(reported)}`;
 }

@@ -144,6 +144,10 @@ function* leaveBehind(node: NodeId, cluster: ScenarioCluster, context: FullScena
   if (fault !== undefined) yield* compact(fault, others, cluster, context);
   else if (view.allowsFullSpeed) yield* context.atFullSpeed(FILLING_MS, FILLING_OPERATIONS_MAX);
   else yield* context.sleep(FILLING_MS);
+  // A connection that outlasts the partition would still deliver the entries that were sent into it.
+  if (view.allows('reset')) {
+    yield* context.heal(yield* context.inject({ kind: 'reset', from: [node], to: others, bothWays: true }, { mayBeIdle: true }));
+  }
   return { node, cut, snapshotCount: view.replicas.snapshotCountOf(node) };
 }
 
@@ -172,7 +176,7 @@ function* awaitSnapshot({ node, snapshotCount }: Absence, cluster: ScenarioClust
   const withinMs = cluster.longMs * (isForced ? AWAITED_FAILOVERS.forced : AWAITED_FAILOVERS.unforced);
   if (yield* context.waitFor(() => view.replicas.snapshotCountOf(node) > snapshotCount, withinMs)) return;
   const advice = view.reportsSnapshots()
-    ? "Let a fault with `purpose: 'snapshot'` drop the entries that a follower has missed"
+    ? "Let a fault with `purpose: 'snapshot'` drop the entries that a follower has missed, and allow the fault `reset`"
     : 'Let `readStatus` return `installedSnapshots`, or on real processes give `snapshotPattern`';
   yield* context.giveUp(`${node} was not seen to install a snapshot`, advice);
 }
