@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=./schema.json
 #
 # The suite that `npm start` and `faultline run` use if none is given: five Raft nodes under load, with partitions, kills, pauses and power
-# cuts, for about 40 seconds. The failover scenarios choose the faults; `interval` is for runs of less than 10 s, which draw a schedule.
+# cuts, for about 50 seconds. The failover scenarios choose the faults; `interval` is for runs of less than 10 s, which draw a schedule.
 name: smoke
-description: A five-node Raft store under partitions, kills, pauses and power cuts; about 40 seconds.
+description: A five-node Raft store under partitions, kills, pauses and power cuts; about 50 seconds.
 
 system: raft
 nodes: 5

@@ -66,3 +66,11 @@ it.each([
   expect(verdict.faults).toEqual([]);
   expect(verdict.scenarios).toMatchObject([{ state: 'unavailable', advice: expect.stringContaining(advice) }]);
 });
+
+it('removes a follower in the same attempt if the leader refuses its own removal', async () => {
+  const { verdict } = await systems.simulate(systems.roster('none'), '--scenario', 'member-returns');
+  const refused = verdict.faults.findIndex(({ state }) => state === 'idle');
+  const [first, second] = verdict.faults.slice(refused);
+  expect([first, second]).toMatchObject([{ target: ['n1'] }, { state: 'in-force' }]);
+  expect(second?.beganAtMs).toBe(first?.endedAtMs);
+});

@@ -19,8 +19,14 @@ export const memberReturns: FullScenario<FaultPlace> = {
   uses: [],
   *run({ name: kind, service }, context) {
     const cluster = yield* context.cluster(service);
-    const node = cluster.oneOf(cluster.nodes);
-    yield* context.inject({ kind, target: cluster.targetOf([node]) });
+    let node = cluster.oneOf(cluster.nodes);
+    const first = yield* context.inject({ kind, target: cluster.targetOf([node]) }, { mayBeIdle: true });
+    // Many stores refuse to remove their leader.
+    if (refusalOf(kind, context.view) !== undefined) {
+      yield* context.heal(first);
+      node = cluster.oneOf(cluster.without([cluster.leader()]));
+      yield* context.inject({ kind, target: [node] });
+    }
     yield* awaitRemoval(node, kind, cluster, context);
     yield* cluster.awaitWrite(cluster.without([node]));
     yield* cluster.rest(0.2, 0.4);
@@ -71,10 +77,7 @@ function* awaitRemoval(node: NodeId, kind: string, cluster: ScenarioCluster, con
     return voters.includes(other) && !voters.includes(node);
   };
   const isRemoved = (): boolean => cluster.without([node]).some(isRemovedAt);
-  const refusal = (): string | undefined => {
-    const report = view.faults(kind).at(-1)?.report;
-    return report?.state === 'idle' ? report.reason : undefined;
-  };
+  const refusal = (): string | undefined => refusalOf(kind, view);
   yield* context.waitFor(() => isRemoved() || refusal() !== undefined);
   if (isRemoved()) return;
   const lack = refusal() === undefined ? `no node reported \`voters\` without ${node}` : `the removal of ${node} failed (${refusal()})`;
@@ -86,4 +89,10 @@ function unlessVotersAreNamed(nodes: readonly NodeId[], { replicas }: FullScenar
   const reported = nodes.map((node) => replicas.votersOf(node)).find((voters) => voters !== undefined);
   const advice = `Let \`readStatus\` return the names of the \`voters\`, like ${JSON.stringify(nodes)}`;
   return reported === undefined ? advice : `${advice}; it returned ${JSON.stringify(reported)}`;
+}
+
+/** Why the last fault of this kind had no effect, if it had none. */
+function refusalOf(kind: string, view: FullScenarioView): string | undefined {
+  const report = view.faults(kind).at(-1)?.report;
+  return report?.state === 'idle' ? report.reason : undefined;
 }
