@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { drawPlan } from '../../campaign/index.ts';
+import { deepSeedOf, drawPlan } from '../../campaign/index.ts';
 import { planCampaign } from '../../cli/options/plan-runs.ts';
 import { subjectOf } from '../../cli/options/subject.ts';
 import { registry } from '../../scenarios/index.ts';
@@ -114,10 +114,13 @@ it('a suite that names its faults keeps its scenarios, and says so', async () =>
 });
 
 it('the second run of a budget has each scenario and each fault of the system', async () => {
-  const flags = { bug: [], env: [], reporter: [], results: 'results', seed: '1', budget: '1m', nodes: 5 };
+  const flags = { bug: [], env: [], reporter: [], results: 'results', budget: '1m', nodes: 5 };
   const { more } = await planCampaign([], { ...flags, world: 'simulated' }, {});
   const second = more?.next().value ?? undefined;
-  const { code, verdict } = await systems.run(write('second.json', JSON.stringify(second?.expansion.plan)));
+  expect(second?.expansion.plan.aims?.databaseScenarios).toBe('all');
+  // A budget draws its first seed, so the run is that of a budget which has drawn 1.
+  const seed = `${deepSeedOf(1, 1, 'simulated')}`;
+  const { code, verdict } = await systems.run('--world', 'simulated', '--explore', 'deep', '--nodes', '5', '--seed', seed);
   expect(code).toBe(0);
   const attempted = (verdict.scenarios ?? []).filter(({ spans }) => spans.length > 0).map(({ scenario }) => scenario);
   const wanted = registry.filter(({ group }) => group === 'failover' || group === 'database').map(({ scenario }) => scenario.name);
