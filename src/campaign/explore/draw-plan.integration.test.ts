@@ -31,15 +31,16 @@ describe.each(strategies)('plans drawn by %s', (strategy) => {
 
   it('include every kind of fault that can be drawn for the system', () => {
     const kinds = new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind)));
-    // The entry names all faults. Only `random` keeps to that: the others leave out what no system survives, and what scenarios inject.
+    // The entry names all faults. Only `random` keeps to that: the others leave out what no system survives.
     const isDrawn = ({ drawn, isUnnoticeable }: AnyFault): boolean =>
-      Object.values(drawn).some(({ isOnRequest }) => strategy === 'random' || (isUnnoticeable !== true && isOnRequest !== true));
+      Object.keys(drawn).length > 0 && (strategy === 'random' || isUnnoticeable !== true);
     const possible = [...Object.entries(faultKinds), ...describeFaults(builtInSystems.get('raft')?.catalog.faults)].filter(([, kind]) =>
       isDrawn(kind),
     );
     // Simulated Raft has neither streams nor packets.
     const refused = ['fragment', 'blackhole'];
-    expect([...kinds, ...refused].sort()).toEqual(possible.map(([kind]) => kind).sort());
+    const ofScenarios = strategy === 'random' ? [] : ['log-compaction', 'member-replacement'];
+    expect([...kinds, ...refused, ...ofScenarios].sort()).toEqual(possible.map(([kind]) => kind).sort());
   });
 });
 
