@@ -157,7 +157,8 @@ export const bugs: readonly Bug[] = [
     summary: 'a leader that once caught up by snapshot passes the gap in its log on to a follower',
     symptoms: [{ findings: [...lostWrite, 'stale-read', 'no-convergence'], logged: gapInLog }],
     system: 'zookeeper',
-    options: ['--nodes', '3'],
+    // Two servers must miss writes that a majority commits.
+    options: ['--nodes', '5'],
     buggy: { from: 'debian', version: '3.8.0' },
   },
   {

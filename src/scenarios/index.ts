@@ -113,6 +113,7 @@ export { isWorthRepeating } from './application/repeated-kills.ts';
 export { linksToReset, nextReset } from './application/reset-storm.ts';
 export { longestSleepMs } from './application/sleeping-worker.ts';
 export { adviceForTotalOutage } from './coverage/total-outage.ts';
+export { snapshotRestart } from './database/snapshots.ts';
 export { durationAt, hasNoLinks, linksOf, repetitionOf, resetOf, specOf, takeAway } from './faults.ts';
 export {
   dependencyDown,

@@ -73,7 +73,8 @@ export const etcd: System = defineSystem({
       ...(Array.isArray(body['voters']) && { voters: body['voters'].map(String) }),
     };
   },
-  snapshotPattern: /"msg":"applied snapshot"/,
+  // The whole snapshot has arrived then, and is not yet stored.
+  snapshotPattern: /"msg":"applying snapshot"/,
   readLog: ({ dataFolder }) => readWal(join(dataFolder, 'etcd', 'member', 'wal')),
   checkers: ['raft-safety'],
   epochName: 'term',

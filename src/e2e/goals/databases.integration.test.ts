@@ -58,6 +58,27 @@ it('unsynced-ack shows the clients of one node a write that was not synced', asy
   expect(await once('unsynced-ack', ...options, '--bug', 'leader-counts-unsynced')).toMatchObject({ code: 1 });
 });
 
+it('snapshot-catch-up keeps a second node of five away until the leader has been replaced again', async () => {
+  const { verdict } = await once('snapshot-catch-up', '--nodes', '5');
+  const [latecomer, laggard, successor] = verdict.faults.filter(({ kind }) => kind === 'partition');
+  expect(latecomer?.target).not.toEqual(laggard?.target);
+  expect(laggard?.endedAtMs).toBeLessThan(successor?.beganAtMs ?? 0);
+  expect(latecomer?.endedAtMs).toBeGreaterThan(successor?.beganAtMs ?? Infinity);
+});
+
+it('snapshot-restart stops its node while the syncs are slow', async () => {
+  const { verdict } = await once('snapshot-restart');
+  const slow = verdict.faults.find(({ kind }) => kind === 'slow-disk');
+  const crash = verdict.faults.find(({ kind }) => kind === 'power-cut' || kind === 'kill');
+  expect(slow).toMatchObject({ state: 'in-force', target: crash?.target });
+  expect(slow?.endedAtMs).toBeGreaterThanOrEqual(crash?.beganAtMs ?? Infinity);
+});
+
+it('unsynced-ack leaves a cluster with short timeouts a leader', async () => {
+  const system = raftWith('hasty', 'config: { ...raft.config, heartbeatMs: 20, electionTimeoutMs: [80, 120] }');
+  expect(await once('unsynced-ack', '--system', system, '--rate', '50')).toMatchObject({ code: 0 });
+});
+
 it('judges a node that stays behind before a repeat can repair it', async () => {
   const { verdict } = await simulate('--scenario', 'candidate-restarts', '--bug', 'newer-term-in-reply-ignored', '--rate', '50');
   expect(verdict.results['liveness']?.findings[0]).toMatchObject({ rule: 'no-convergence' });

@@ -7,6 +7,8 @@ const DOWN_MS = 20;
 const CRASH_COUNT = 3;
 /** Longer than it takes to cut the power, and shorter than the timeout of a client. */
 const HELD_SYNC_MS = 300;
+/** An election needs several syncs in a row, so slower ones would leave a cluster without a leader. */
+const SYNCS_PER_FAILOVER = 4;
 /** Stretches a compaction, so that a crash can fall between two of its syncs. */
 const SLOW_SYNC_MS = 40;
 
@@ -22,13 +24,14 @@ export const unsyncedAck: FullScenario<ServiceView> = {
     if (!view.isDurable || !view.tolerates('power-cut')) return 'The system does not promise to keep its writes in a power cut';
     return 'Use --world namespaces; if you name the faults, also add power-cut-all';
   },
-  *run(_service, context) {
+  *run({ nodes, failoverMs = Infinity }, context) {
     const { view } = context;
+    const latencyMs = nodes.length === 1 ? HELD_SYNC_MS : Math.min(HELD_SYNC_MS, Math.ceil(failoverMs / SYNCS_PER_FAILOVER));
     for (let count = 0; count < CRASH_COUNT; count += 1) {
       const calmMs = view.nowMs();
       yield* context.until(() => view.hasWrittenSince(calmMs));
       const slow = view.allows('slow-disk')
-        ? yield* context.inject({ kind: 'slow-disk', target: 'all', latencyMs: HELD_SYNC_MS }, { mayBeIdle: true })
+        ? yield* context.inject({ kind: 'slow-disk', target: 'all', latencyMs }, { mayBeIdle: true })
         : undefined;
       const slowMs = view.nowMs();
       yield* context.until(() => view.hasWrittenSince(slowMs));

@@ -13,6 +13,8 @@ import { crashKindOf, faultsFor, snapshotFaultOf, unlessAllowed } from './purpos
 
 const DOWN_MS = 20;
 const REQUESTS_MAX = 3;
+/** Stretches the installation of a snapshot, so that a crash can fall between two of its syncs. */
+const SLOW_SYNC_MS = 150;
 /** How long a snapshot may take to arrive, in the longest failovers. It is less likely to come if no fault has forced it. */
 const AWAITED_FAILOVERS = { forced: 8, unforced: 2 } as const;
 /** Without a fault for snapshots, the load gets this long to pass the system's own threshold. */
@@ -34,18 +36,20 @@ export const snapshotCatchUp: FullScenario<ServiceView> = {
   ...common,
   name: 'snapshot-catch-up',
   description:
-    'A leader is partitioned with unreplicated writes while the others compact their logs. It returns by a snapshot, and then gets the first chance to lead. Shows what a snapshot lacks, and conflicts that stay behind it.',
+    'A leader is partitioned with unreplicated writes while the others compact their logs. It returns by a snapshot, and then gets the first chance to lead. If the cluster can spare another node, that one returns only then. Shows what a snapshot lacks, conflicts that stay behind it, and gaps that are passed on.',
   uses: ['partition'],
   *run(service, context) {
     const cluster = yield* context.cluster(service);
     const node = cluster.leader();
-    const absence = yield* leaveBehind(node, cluster, context);
+    const latecomers = cluster.minorityWith(node).slice(1, 2);
+    yield* cluster.partition(latecomers);
+    const absence = yield* leaveBehind(node, cluster, context, latecomers);
     const slow = yield* cluster.delay(0.25, [node]);
     yield* cluster.heal(absence.cut);
     yield* awaitSnapshot(absence, cluster, context);
     yield* cluster.rest(0.3, 0.4);
     yield* cluster.heal(slow);
-    yield* offerLead(node, cluster);
+    yield* offerLead(node, cluster, latecomers);
   },
 };
 
@@ -53,16 +57,20 @@ export const snapshotRestart: FullScenario<ServiceView> = {
   ...common,
   name: 'snapshot-restart',
   description:
-    'A follower catches up by a snapshot, loses power or is killed just afterwards, and then gets the first chance to lead. Shows a snapshot that is not stored, or that disagrees with the log beside it.',
+    'A follower with slow syncs gets a snapshot, loses power or is killed as soon as that is seen, and then gets the first chance to lead. Shows a snapshot that is not stored, or that disagrees with the log beside it.',
   uses: ['partition', 'kill', 'kill-all'],
   *run(service, context) {
     const cluster = yield* context.cluster(service);
     const node = cluster.oneOf(cluster.without([cluster.leader()]));
     const absence = yield* leaveBehind(node, cluster, context);
+    const slow = context.view.allows('slow-disk')
+      ? yield* context.inject({ kind: 'slow-disk', target: [node], latencyMs: SLOW_SYNC_MS }, { mayBeIdle: true })
+      : undefined;
     yield* cluster.heal(absence.cut);
     yield* awaitSnapshot(absence, cluster, context);
-    yield* cluster.rest(0, cluster.oneOf([0, 0.3]));
+    yield* cluster.rest(0, cluster.oneOf([0, 0, 0.3]));
     yield* context.start({ kind: crashKindOf(context.view), target: [node] }, { forMs: DOWN_MS });
+    if (slow !== undefined) yield* context.heal(slow);
     yield* context.awaitEnd();
     yield* cluster.rest(0.6, 0.8);
     yield* offerLead(node, cluster);
@@ -130,10 +138,15 @@ interface Absence {
   readonly snapshotCount: number;
 }
 
-/** Partitions the node, and has the others drop the entries that it misses. */
-function* leaveBehind(node: NodeId, cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps<Absence> {
+/** Partitions the node, and has the others drop the entries that it misses. The nodes `away` are partitioned already. */
+function* leaveBehind(
+  node: NodeId,
+  cluster: ScenarioCluster,
+  context: FullScenarioContext,
+  away: readonly NodeId[] = [],
+): ScenarioSteps<Absence> {
   const { view } = context;
-  const others = cluster.without([node]);
+  const others = cluster.without([node], away);
   const wasLeader = cluster.leader() === node;
   const cut = yield* cluster.partition([node]);
   if (wasLeader) yield* cluster.awaitLeader(others);
@@ -182,11 +195,11 @@ function* awaitSnapshot({ node, snapshotCount }: Absence, cluster: ScenarioClust
 }
 
 /** The leader reaches only this node for a moment, so that no other has a longer log. Then it is partitioned. */
-function* offerLead(node: NodeId, cluster: ScenarioCluster): ScenarioSteps {
+function* offerLead(node: NodeId, cluster: ScenarioCluster, away: readonly NodeId[] = []): ScenarioSteps {
   const leader = cluster.leader();
   if (leader === node) return;
-  const followers = cluster.without([leader]);
-  yield* cluster.hold([leader], cluster.without([leader, node]));
+  const followers = cluster.without([leader], away);
+  yield* cluster.hold([leader], cluster.without([leader, node], away));
   yield* cluster.rest(0.2, 0.3);
   yield* cluster.partition([leader]);
   yield* cluster.awaitElection(node, followers);
