@@ -3,7 +3,7 @@ import type { FullScenario, FullScenarioView, ServiceView } from '../../system/i
 /** The bounds keep the history small enough for its checkers. Races of transactions need several of them on the same keys, and are rarer. */
 const BOUNDS = {
   ofTransactions: { ms: 10_000, operationsMax: 30_000 },
-  ofOthers: { ms: 2000, operationsMax: 2000 },
+  ofOthers: { ms: 1500, operationsMax: 1500 },
 } as const;
 
 export const fullSpeed: FullScenario<ServiceView> = {
