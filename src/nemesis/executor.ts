@@ -28,6 +28,7 @@ import {
   servicePlanOf,
   toError,
 } from '../core/index.ts';
+import { aimedAtReplicas } from './aim-at-replicas.ts';
 import type { DecisionLog } from './decision-log.ts';
 import type { Nemesis } from './nemesis.ts';
 import { dials, type RunView } from './run-view.ts';
@@ -179,7 +180,8 @@ export class Executor {
 
     const id = injection.id ?? decisions.nextId(spec.kind);
     const when = { atMs: Math.round(view.elapsedMs()) };
-    const step: FaultStep = { ...spec, id, ...defined({ forMs }), when };
+    const aimed = injection.scenario === undefined ? spec : aimedAtReplicas(spec, id, view);
+    const step: FaultStep = { ...aimed, id, ...defined({ forMs }), when };
     decisions.injected(step);
     if (isBackground) this.#beginInBackground(step, injection);
     else this.#begin(step, injection);

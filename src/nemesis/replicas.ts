@@ -4,7 +4,6 @@ import {
   defaultTiming,
   drawOrder,
   drawUnit,
-  type FaultSpec,
   heal,
   inject,
   type Ms,
@@ -171,7 +170,7 @@ export class Replicas {
     const spec = isWholeSystem
       ? fault.draw(view.plan.seed, key, nodes, this.#reportedLeader() !== undefined)
       : drawAt(this.#service, fault, view);
-    const id = yield* inject(this.#aimedAtReplicas(spec), { forMs: this.drawMs(0.5, 2) });
+    const id = yield* inject(spec, { forMs: this.drawMs(0.5, 2) });
     if (!restartsNodes(fault.kind) || this.#allowed.has('kill-all')) return;
     yield* awaitEnd(id);
     yield* this.settle();
@@ -255,16 +254,6 @@ export class Replicas {
 
   get reportsLeaders(): boolean {
     return this.#reportsLeaders;
-  }
-
-  /** A role may mean a node without a replica. */
-  #aimedAtReplicas(spec: FaultSpec): FaultSpec {
-    if (this.nodes.length === this.#service.nodes.length || 'from' in spec) return spec;
-    const { target = 'one' } = spec;
-    const role = typeof target === 'string' ? target.split('.').at(-1) : undefined;
-    if (role === 'follower') return { ...spec, target: [this.oneOf(this.without([this.leader()]))] };
-    if (role === 'one') return { ...spec, target: [this.oneOf(this.nodes)] };
-    return role === 'minority' ? { ...spec, target: this.minorityWith(this.oneOf(this.nodes)) } : spec;
   }
 
   #reportedLeader(): NodeId | undefined {

@@ -30,7 +30,7 @@ import { type ClusterFaultContext, createClusterFault, isControl } from './clust
 import type { LoadGate } from './load-gate.ts';
 import { createMemberFault } from './member-fault.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
-import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext } from './targets.ts';
+import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext, targetOfPartition } from './targets.ts';
 
 export interface ResolveContext extends TargetContext, ServiceFaultContext, ClusterFaultContext {
   readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'identifyProgram' | 'poweredWith'>;
@@ -117,8 +117,7 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
 }
 
 function resolvePartition(step: FaultStep & { kind: 'partition' }, order: number, context: ResolveContext): StepResolution {
-  const target = step.shape === 'ring' ? [] : (step.target ?? (step.shape === 'halves' ? 'minority' : 'one'));
-  const resolution = resolveTarget(target, context, step.id);
+  const resolution = resolveTarget(targetOfPartition(step), context, step.id);
   if ('waitsFor' in resolution) return resolution;
   const struck = resolution.ends;
   const links = cutLinks(step, struck, drawOrder(context.nodes, context.seed, 'partition', step.id));

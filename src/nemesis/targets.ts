@@ -7,6 +7,7 @@ import {
   drawOrder,
   type Endpoint,
   FaultlineError,
+  type FaultSpec,
   type FaultStep,
   type JsonObject,
   type LinkEnd,
@@ -71,6 +72,11 @@ export function resolveTarget(target: Target, context: TargetContext, ...key: re
     default:
       return context.nodes.includes(target) ? { ends: [target] } : resolveOwnRole(target, context);
   }
+}
+
+export function targetOfPartition({ shape, target }: FaultSpec & { kind: 'partition' }): Target {
+  if (shape === 'ring') return [];
+  return target ?? (shape === 'halves' ? 'minority' : 'one');
 }
 
 function within({ name, nodes }: ServicePlan, context: TargetContext): TargetContext {

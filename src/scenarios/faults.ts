@@ -21,6 +21,12 @@ export function drawKindAt(service: ServiceView, kind: string, view: FullScenari
   return fault.drawAt(service);
 }
 
+/** The nodes that hold a replica, or all while none reports one. */
+export function replicasOf({ nodes }: ServiceView, view: FullScenarioView): readonly NodeId[] {
+  const replicas = nodes.filter((node) => view.replicas.hasReplica(node));
+  return replicas.length > 0 ? replicas : nodes;
+}
+
 /** A partition or a fault of processes that takes the target away from the other nodes. */
 export function takeAway(target: string | readonly NodeId[], kind: string): FaultSpec {
   return kind === 'partition' ? { kind, shape: 'isolate', target } : ({ kind, target } as FaultSpec);

@@ -113,12 +113,15 @@ it('needs no fault if a setting makes snapshots frequent', async () => {
   expect(await once('snapshot-catch-up', '--system', system, '--rate', '100')).toMatchObject({ code: 0 });
 });
 
-it('aims only at nodes that hold a replica', async () => {
+it.each(['slow-catch-up', 'each-node', 'disk-with-data'])('%s aims only at nodes that hold a replica', async (scenario) => {
   const observe = "observe: (event) => ({ ...raft.observe(event), hasReplica: !['n4', 'n5'].includes(event.node) })";
-  const { verdict } = await simulate('--system', raftWith('three-of-five', observe), '--nodes', '5', '--scenario', 'slow-catch-up');
-  const partitioned = verdict.faults.filter(({ kind }) => kind === 'partition').flatMap(({ target }) => target);
-  expect(partitioned.length).toBeGreaterThan(5);
-  expect(partitioned.filter((node) => ['n4', 'n5'].includes(node))).toEqual([]);
+  const options = ['--nodes', '5', '--nemesis', 'partition-isolate,power-cut', '--rate', '20', '--time-limit', '25s'];
+  const { verdict, plan } = await simulate('--system', raftWith('three-of-five', observe), '--scenario', scenario, ...options);
+  // Unlike in a real store, n4 and n5 can lead here.
+  const drawn = verdict.faults.filter(({ id }) => Object(plan.faults.find((step) => step.id === id)).target !== 'leader');
+  const struck = drawn.filter(({ kind }) => kind === 'partition' || kind === 'power-cut').flatMap(({ target }) => target);
+  expect(struck.length).toBeGreaterThan(5);
+  expect(struck.filter((node) => ['n4', 'n5'].includes(node))).toEqual([]);
 });
 
 it('a suite that names its faults keeps its scenarios, and says so', async () => {

@@ -25,6 +25,22 @@ it('empties a removed member that has exited, and starts it with the settings fo
   expect(logs).not.toContain('started with data');
 });
 
+it('resets the connections of a node that must need a snapshot, before its partition heals', async () => {
+  const { verdict } = await systems.simulate(
+    systems.roster('none', 'durable: true,'),
+    '--scenario',
+    'snapshot-restart',
+    '--time-limit',
+    '1s',
+    '--rate',
+    '10',
+  );
+  const [partition, snapshot, reset] = verdict.faults;
+  expect([partition, snapshot, reset]).toMatchObject([{ kind: 'partition' }, { kind: 'snapshot' }, { kind: 'reset' }]);
+  expect(reset?.target).toContain(`n1 -> ${partition?.target[0]}`);
+  expect(reset?.endedAtMs).toBeLessThanOrEqual(partition?.endedAtMs ?? 0);
+});
+
 it('reports a removed member that dies of an uncaught error', async () => {
   const { code, stdout } = await changeMembers('throws');
   expect(code).toBe(1);

@@ -4,7 +4,7 @@
  */
 import type { FullScenario, FullScenarioView, KindGoal, NodeId, RecordedFault, ScenarioGoal, ServiceView } from '../../system/index.ts';
 import { isAnyOf, labelWithLoad } from '../evidence.ts';
-import { drawKindAt, takeAway, unlessChosen } from '../faults.ts';
+import { drawKindAt, replicasOf, takeAway, unlessChosen } from '../faults.ts';
 
 export const ADVICE_IF_EMPTY = 'Let the node keep its data in its data folder';
 
@@ -32,8 +32,9 @@ export const diskWithData: FullScenario<Place> = {
 
   *run({ kind, service }, { view, underLoad }) {
     if (service === undefined) return;
-    const untouched = untouchedNodes(service.nodes, kind, view);
-    for (const node of view.isAlone && untouched.length === 0 ? service.nodes : untouched) {
+    const replicas = replicasOf(service, view);
+    const untouched = untouchedNodes(replicas, kind, view);
+    for (const node of view.isAlone && untouched.length === 0 ? replicas : untouched) {
       const spec = kind === 'power-cut' ? takeAway([node], kind) : drawKindAt(service, kind, view);
       yield* underLoad(spec, view.usualDurationMs);
       if (proofAt(service, kind, view) !== undefined) return;
@@ -45,7 +46,7 @@ export const diskWithData: FullScenario<Place> = {
 
 function goalOfService(service: ServiceView, { kind, declared, advice, isPursued }: Place, view: FullScenarioView): ScenarioGoal {
   const { name } = service;
-  const untouched = untouchedNodes(service.nodes, kind, view);
+  const untouched = untouchedNodes(replicasOf(service, view), kind, view);
   const wasEmpty = untouched.length === 0;
   const text = {
     what: `${name} ${declared.event} while its disk holds data`,

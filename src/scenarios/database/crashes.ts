@@ -1,5 +1,6 @@
 /** Scenarios that stop a node at a moment at which its files matter. */
 import type { FullScenario, ServiceView } from '../../system/index.ts';
+import { replicasOf } from '../faults.ts';
 import { crashKindOf, type FaultPlace, placesOfFaults, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
@@ -64,8 +65,7 @@ export const interruptedCompaction: FullScenario<FaultPlace> = {
       : unlessAllowed(fault, view),
   *run({ name: kind, service }, context) {
     const { view } = context;
-    const replicas = service.nodes.filter((node) => view.replicas.hasReplica(node));
-    const target = [view.random.item(replicas.length > 0 ? replicas : service.nodes, 'compacts', view.steps().length)];
+    const target = [view.random.item(replicasOf(service, view), 'compacts', view.steps().length)];
     if (view.allows('slow-disk')) yield* context.inject({ kind: 'slow-disk', target, latencyMs: SLOW_SYNC_MS }, { mayBeIdle: true });
     // The first task runs to its end, which shows that it works and how long it takes.
     const fromMs = view.nowMs();
