@@ -290,6 +290,9 @@ function needsAllNodes(fault: ServiceFault | undefined): boolean {
   return isByLeader(fault?.end) || isControl(fault?.begin) || fault?.purpose === 'membership';
 }
 
+/** A fault that kills one program of a node ends at once. The program starts again after a second, and needs some time to listen. */
+const ISOLATION_OUTLASTS_MS = 3000;
+
 /** The part of a step's context that does not depend on the course of the schedule. */
 function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper: NodeKeeper, steps: readonly Step[]) {
   const { plan, cluster, faults = {} } = options;
@@ -331,6 +334,12 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     can: (kind) => Object.hasOwn(faults, kind) || cluster.capabilities.can(kind),
     record: options.record,
     disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
+    isIsolated: (node, id) =>
+      steps.some((other) => {
+        if (other.id === id || other.struck?.includes(node) !== true) return false;
+        const { kind, endedAtMs = Infinity } = other.report();
+        return faults[kind]?.isolates === true && cluster.clock.now() < endedAtMs + ISOLATION_OUTLASTS_MS;
+      }),
   } satisfies Partial<StepContext>;
 }
 

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { type Cluster, refusedNow, tooLate } from '../cluster/index.ts';
-import { FaultlineError, type Probe, type Request } from '../core/index.ts';
+import { FaultlineError, type FaultStep, type Probe, type Request } from '../core/index.ts';
 import { createServiceFault } from './service-fault.ts';
+import { play } from './test-play.ts';
 import { createTestWorld } from './test-world.ts';
 
 const begin: Probe = { method: 'POST', path: '/stale/on' };
@@ -253,4 +254,21 @@ describe('a fault that the leader begins and ends', () => {
     refused.runUntil(10_000);
     expect(refused.proof()).toEqual({ state: 'idle', effect: { answers: {} }, reason: 'n3: not now' });
   });
+});
+
+it.each([
+  ['n1', 1000, 'idle'],
+  ['n2', 1000, 'missing'],
+  ['n1', 5000, 'missing'],
+])('after a kill of one program of n1, a task that fails on %s at %i ms is %s', (node, atMs, state) => {
+  const task: Probe = { method: 'POST', path: '/compact' };
+  const own = { 'kill-server': { description: '', begin, isolates: true }, compact: { description: '', begin: task } } as const;
+  const steps = [
+    { id: 'f1', kind: 'kill-server', target: ['n1'], when: { atMs: 100 }, forMs: 100 },
+    { id: 'f2', kind: 'compact', target: [node], when: { atMs }, forMs: 100 },
+  ] as unknown as FaultStep[];
+  const ask: Cluster['ask'] = (_node, probe, done) => (probe === task ? done(new Error('nothing listens')) : done(undefined, null));
+  const { world, report } = play(steps, ({ cluster }) => Object.assign(cluster, { ask }), 42, {}, own);
+  world.runUntil(10_000);
+  expect(report('f2').state).toBe(state);
 });

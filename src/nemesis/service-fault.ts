@@ -45,8 +45,8 @@ export interface ServiceFaultContext {
   leader(service?: string): NodeId | undefined;
   /** Ends the run because a fault stays in force: the rest of the run would prove nothing. */
   failed(error: Error): void;
-  /** Whether the plan has aimed another fault at this request, and so expects it to fail. */
-  mayFail?(): boolean;
+  /** Whether another fault explains it if the request to this node fails. */
+  mayFail?(node: NodeId): boolean;
 }
 
 interface FaultRequests {
@@ -85,12 +85,12 @@ export function createServiceFault(
     };
     const answered = (error: Error | undefined, answer: Json = null): void => {
       // A leader that gave no answer may nevertheless have done what it was asked for, and a paused node does it when it goes on.
-      if (error === undefined || isByLeader(begin) || !(hasEnded() || hadNoEffect(error))) affected.add(node);
+      if (error === undefined || isByLeader(begin) || !(hasEnded() || hadNoEffect(node, error))) affected.add(node);
       if (error === undefined) {
         answers[node] = answer;
         conclude({ state: 'in-force' });
       } else if (isGone()) conclude({ state: 'merged' });
-      else if (hadNoEffect(error)) conclude({ state: 'idle', reason: error.message });
+      else if (hadNoEffect(node, error)) conclude({ state: 'idle', reason: error.message });
       else {
         strikes.set(node, { state: 'missing', reason: error.message });
         const isLate = codeOf(error) === tooLate || clock.now() - askedAtMs >= (answerMs ?? Number.POSITIVE_INFINITY);
@@ -115,10 +115,10 @@ export function createServiceFault(
    * Whether the system could not do this now, so the fault is not to blame. There may be no leader for some time. A slow node may still do
    * what it was asked for, and a fault that is aimed at it may make it fail; this is no problem if nothing has to be undone.
    */
-  function hadNoEffect(error: Error): boolean {
+  function hadNoEffect(node: NodeId, error: Error): boolean {
     const code = codeOf(error);
     if (isByLeader(begin)) return code !== mistaken;
-    return code === refusedNow || (end === undefined && (code === tooLate || context.mayFail?.() === true));
+    return code === refusedNow || (end === undefined && (code === tooLate || context.mayFail?.(node) === true));
   }
 
   function endOn(node: NodeId, done: () => void): void {

@@ -45,6 +45,8 @@ export interface StepContext extends ResolveContext {
   whenBegun(after: string | undefined, begun: (fromMs: Ms) => void, never: (reason: string) => void): void;
   /** Whether another fault is in force, or any node is not up. */
   disturbed(step: string): boolean;
+  /** Whether another of the system's own faults may keep this node from answering, although the node is up. */
+  isIsolated(node: NodeId, step: string): boolean;
   begun(step: Step): void;
   /** Called once the fault has struck all its nodes. */
   inForce(): void;
@@ -190,7 +192,7 @@ export class Step {
 
   #tryResolve(requested: FaultStep = this.#step): void {
     const isAdded = this.#context.endOfDrawn !== undefined && isAddedTask(this.#step);
-    const mayFail = (): boolean => isAdded && this.#context.disturbed(this.id);
+    const mayFail = (node: NodeId): boolean => (isAdded && this.#context.disturbed(this.id)) || this.#context.isIsolated(node, this.id);
     const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, mayFail });
     if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;
     else if ('impossible' in resolution) this.#miss(resolution.impossible);
