@@ -262,6 +262,7 @@ export const fieldGroups: Table = {
     },
     defaultFaults: { ...nameList, ...yaml('texts', 'The faults of a run without a suite; default reset, kill, pause, partition-isolate') },
     durable: { ...flag, ...yaml('flag', 'Each replicated service keeps its writes when all its nodes are killed at once; default false') },
+    durableIf: promising(0, trueOrFalse, false),
     scenarios: { schema: is.withUniqueNames(z.array(is.scenario, 'a list of scenarios')) },
     plans: {
       schema: that(

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import {
   type Address,
@@ -75,6 +76,8 @@ export const redis: System = defineSystem({
     return { role: body['role'] === 'master' ? 'primary' : 'replica', leads: body['role'] === 'master' };
   },
   whoServes: majority,
+  // After an outage of several nodes, a replica that lags may become the primary.
+  durableIf: ({ appendfsync }, nodeCount) => appendfsync === 'always' && nodeCount === 1,
   timing: ({ downAfterMs }) => ({ roundMs: 100, failoverMs: [downAfterMs, 2 * downAfterMs + 1000] }),
   otherWorkloads: ['register', 'set', 'total-queue', 'kafka'],
   faults: {
@@ -104,7 +107,23 @@ export const redis: System = defineSystem({
   }),
 });
 
+const REWRITE_POLL_MS = 10;
+/** A rewrite that takes longer, or whose node is paused, still counts. */
+const REWRITE_AWAITED_MS = 1000;
+
+/** Redis answers before the rewrite. This waits for its end, so that a scenario can tell whether a crash fell within it. */
 async function rewriteLog(connection: Redis): Promise<string> {
+  const answer = await beginRewrite(connection);
+  await Promise.race([awaitRewrite(connection), delay(REWRITE_AWAITED_MS, undefined, { ref: false })]);
+  return answer;
+}
+
+/** Fails when the connection is closed. */
+async function awaitRewrite(connection: Redis): Promise<void> {
+  while (/^aof_rewrite_(?:in_progress|scheduled):1/m.test(await connection.info('persistence'))) await delay(REWRITE_POLL_MS);
+}
+
+async function beginRewrite(connection: Redis): Promise<string> {
   try {
     return await connection.bgrewriteaof();
   } catch (cause) {

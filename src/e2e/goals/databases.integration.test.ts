@@ -58,6 +58,14 @@ it('unsynced-ack shows the clients of one node a write that was not synced', asy
   expect(await once('unsynced-ack', ...options, '--bug', 'leader-counts-unsynced')).toMatchObject({ code: 1 });
 });
 
+it.each([
+  ['1', 'tested'],
+  ['3', 'unavailable'],
+])('with `durableIf` for a single node, unsynced-ack on %s is %s', async (nodeCount, state) => {
+  const system = raftWith('durable-alone', 'durable: undefined, durableIf: ({ heartbeatMs }, count) => heartbeatMs > 0 && count === 1');
+  expect(namesIn(await once('unsynced-ack', '--system', system, '--nodes', nodeCount), state)).toEqual(['unsynced-ack']);
+});
+
 it('snapshot-catch-up keeps a second node of five away until the leader has been replaced again', async () => {
   const { verdict } = await once('snapshot-catch-up', '--nodes', '5');
   const [latecomer, laggard, successor] = verdict.faults.filter(({ kind }) => kind === 'partition');

@@ -69,7 +69,7 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
   // A suite that names the faults of an application keeps the scenarios that it was written for.
   const wantsFailovers = services === undefined || hasDefaultFaults || only !== undefined;
   const hasFailovers = wantsFailovers && namedKinds.includes('partition') && servicesThatFailOver(request).length > 0;
-  const mayStopAll = nodes.length > 1 && (services === undefined || hasFailovers) && promisesDurability(system);
+  const mayStopAll = nodes.length > 1 && (services === undefined || hasFailovers) && promisesDurability(system, request);
   const ofAllNodes = ['kill-all', 'power-cut-all'];
 
   const wanted = hasFailovers ? ['delay', 'hold'] : [];
@@ -97,7 +97,7 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
       ...request,
       namedKinds,
       hasFailovers,
-      isDurable: promisesDurability(system),
+      isDurable: promisesDurability(system, request),
     });
     scenarioFaults.push(...needed.filter((name) => !scenarioFaults.includes(name)));
   }
@@ -124,7 +124,7 @@ export function servicesThatFailOver(subject: Subject): string[] {
 function canFailOver({ nodes, hasLeader, takesClients, runs }: ServicePlan, { system, config, services, support }: Subject): boolean {
   if (nodes.length < FAILOVER_NODES_MIN || runs === 'job') return false;
   const own = { services: [serviceOf(system, nodes[0] ?? '')] } as const;
-  if (!declaresWhoServes(own)) return hasLeader && support.leader && promisesDurability(system);
+  if (!declaresWhoServes(own)) return hasLeader && support.leader && promisesDurability(system, { config, nodes });
   const whoServes = whoServesWith(own, config);
   const serves = (up: readonly NodeId[]): boolean => whoServes({ nodes, up, cuts: [] }).length > 0;
   // Without a reported leader, only a service's own answers show a failover. Replicas that each serve alone elect nobody.
@@ -133,20 +133,24 @@ function canFailOver({ nodes, hasLeader, takesClients, runs }: ServicePlan, { sy
 }
 
 /** Undefined if the user's module neither declares nor implies it. */
-export function durabilityOf(system: ResolvedSystem, { system: { from } }: Plan): boolean | undefined {
-  if (promisesDurability(system)) return true;
-  return from === undefined ? false : system.catalog.durable;
+export function durabilityOf(system: ResolvedSystem, { system: planned }: Plan): boolean | undefined {
+  if (promisesDurability(system, planned)) return true;
+  return planned.from === undefined ? false : declaredDurability(system, planned);
 }
 
 /** Whether the user's module is taken to be durable only because one of its checkers implies that. */
-export function isDurabilityAssumed(system: ResolvedSystem, { system: { from } }: Plan): boolean {
-  return from !== undefined && system.catalog.durable === undefined && promisesDurability(system);
+export function isDurabilityAssumed(system: ResolvedSystem, { system: planned }: Plan): boolean {
+  return planned.from !== undefined && declaredDurability(system, planned) === undefined && promisesDurability(system, planned);
 }
 
-function promisesDurability(system: ResolvedSystem): boolean {
+function promisesDurability(system: ResolvedSystem, cluster: Pick<Subject, 'config' | 'nodes'>): boolean {
   const known = checkersFor(system);
   const isImplied = checkerNames(system.catalog.checkers).some((name) => known.get(name)?.impliesDurability === true);
-  return system.catalog.durable ?? isImplied;
+  return declaredDurability(system, cluster) ?? isImplied;
+}
+
+function declaredDurability({ catalog }: ResolvedSystem, { config, nodes }: Pick<Subject, 'config' | 'nodes'>): boolean | undefined {
+  return catalog.durable ?? catalog.durableIf?.(config, nodes.length);
 }
 
 /** Gives a plan the time for its scenarios, and the clients and polls that show their effects. What the user has stated holds. */
