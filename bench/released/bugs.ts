@@ -85,7 +85,11 @@ export const bugs: readonly Bug[] = [
     summary: 'a power cut undoes the rename of the manifest that lists the files of the log',
     symptoms: [
       { findings: lostWrite, fault: 'power-cut' },
-      { findings: failedStart, fault: 'power-cut', logged: /append log file \S+ doesn't exist/ },
+      {
+        findings: failedStart,
+        fault: 'power-cut',
+        logged: /append log file \S+ doesn't exist|Unable to obtain the AOF file .*No such file/,
+      },
     ],
     system: 'redis',
     options: ['--nodes', '1', '--world', 'namespaces'],
