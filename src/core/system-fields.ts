@@ -290,8 +290,8 @@ export interface SystemCatalog {
    * It does not apply to a system with `services`.
    */
   readonly durable?: boolean;
-  /** Instead of `durable`, if that depends on the settings or on the number of nodes. */
-  durableIf?(settings: JsonObject, nodeCount: number): boolean;
+  /** Instead of `durable`, if that depends on the settings, the number of nodes or the `args` of the run. */
+  durableIf?(settings: JsonObject, nodeCount: number, args: readonly string[]): boolean;
   /** [Scenarios](extending.md#scenarios) of its own: sequences of faults that wait for what the system does. They need generated faults. */
   readonly scenarios?: readonly Scenario<ScenarioPlace>[];
   /** Schedules of faults for `--plan NAME`: `{ description, faults }` by name, optionally with `nodeCount`, `config`, `workload` and `load`. */

@@ -36,7 +36,7 @@ export interface ReadsSettings<Config> {
   queue?(settings: Settings<Config>): Core.QueuePromises;
   timing?(settings: Settings<Config>): Core.Timing;
   tolerates?(kind: string, settings: Settings<Config>): boolean;
-  durableIf?(settings: Settings<Config>, nodeCount: number): boolean;
+  durableIf?(settings: Settings<Config>, nodeCount: number, args: readonly string[]): boolean;
   /** A run passes every setting. The type is partial so that `(view, settings = {})` of earlier releases compiles. */
   whoServes?(view: Core.ClusterView, settings: Core.JsonObject & Partial<Known<Config>>): ReturnType<Core.WhoServes>;
 }

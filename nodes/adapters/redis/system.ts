@@ -76,8 +76,8 @@ export const redis: System = defineSystem({
     return { role: body['role'] === 'master' ? 'primary' : 'replica', leads: body['role'] === 'master' };
   },
   whoServes: majority,
-  // After an outage of several nodes, a replica that lags may become the primary.
-  durableIf: ({ appendfsync }, nodeCount) => appendfsync === 'always' && nodeCount === 1,
+  // After an outage of several nodes, a replica that lags may become the primary. Arguments can override any setting.
+  durableIf: ({ appendfsync }, nodeCount, args) => appendfsync === 'always' && nodeCount === 1 && args.length === 0,
   timing: ({ downAfterMs }) => ({ roundMs: 100, failoverMs: [downAfterMs, 2 * downAfterMs + 1000] }),
   otherWorkloads: ['register', 'set', 'total-queue', 'kafka'],
   faults: {

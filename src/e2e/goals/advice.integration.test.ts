@@ -9,7 +9,11 @@ const short = ['--nodes', '3', '--time-limit', '1s'];
 it.each([
   ['a shipped system', () => 'raft', /^Add kill-all/],
   ['a durable module', () => systems.replicas('none', 'durable: true,'), /^Add kill-all/],
-  ['a module that lives in memory', () => systems.replicas('none', 'durable: false,'), /^The system does not promise/],
+  [
+    'a module that lives in memory',
+    () => systems.replicas('none', 'durable: false,'),
+    /^The system does not declare that it keeps its writes/,
+  ],
   ['a module that does not say', () => systems.replicas('none'), /declare `durable: true`/],
 ])('says how to stop all nodes of %s', async (_, system, advice) => {
   const { verdict } = await systems.simulate(system(), ...short, '--scenario', 'total-outage', '--nemesis', 'partition-isolate');

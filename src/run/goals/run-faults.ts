@@ -150,7 +150,7 @@ export class RunFaults {
 
   #createView(): RunView {
     const { plan, system, workload, activity, counts, clock, nemesis, decisions, isDecided } = this.#options;
-    const { nodes, services, config } = plan.system;
+    const { nodes, services, config, args } = plan.system;
     const support = faultSupport(system, plan.world, config);
     const nowMs = (): Ms => this.#loadEndedAtMs ?? clock.now();
     return {
@@ -159,7 +159,7 @@ export class RunFaults {
       activity,
       replicas: nemesis.replicas,
       counts,
-      clusters: servicesThatFailOver({ system, config, nodes, services, workload, support }),
+      clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
       isDurable: durabilityOf(system, plan),
       isStuck: () => this.isStuck,
       elapsedMs: () => nowMs() - activity.loadFromMs,

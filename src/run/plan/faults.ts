@@ -32,12 +32,12 @@ interface FaultsRequest {
 
 /** All faults of a system with services are added during its run, because they depend on the links that it uses. */
 export function faultsOf(
-  { nemesis, open, load, hasOldBaseline, system: { nodes } }: SuiteEntry,
+  { nemesis, open, load, hasOldBaseline, system: { nodes, args } }: SuiteEntry,
   request: FaultsRequest,
 ): Pick<Plan, 'faults' | 'faultsDrawn' | 'aims'> {
   if (nemesis.kind !== 'random') return { faults: nemesis.kind === 'none' ? [] : nemesis.steps };
   const { randomFaults, intervalMs, durationMs, only } = nemesis;
-  const schedule = { ...request, nodes, randomFaults, intervalMs, durationMs };
+  const schedule = { ...request, nodes, args, randomFaults, intervalMs, durationMs };
   requireDrawable(schedule);
   const script = maintenance.run({ ...schedule, script: randomSchedule.run(schedule) });
   const isAlone = only !== undefined;

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { redis } from '../../../nodes/adapters/redis/system.ts';
 import { majority } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
@@ -31,6 +32,16 @@ it.each([
   [{ whoServes: majority, durable: true, defaultFaults: random.randomFaults }, ['kill-all']],
 ])('gives a system with %o the further faults %o', (fields, faults) => {
   expect(planFor(fields).aims?.scenarioFaults).toEqual(faults);
+});
+
+it.each([
+  [[], true],
+  [['--appendfsync', 'no'], false],
+])('cuts the power of a single Redis with the arguments %j: %s', (args, isCut) => {
+  const system = { name: 'store', nodes: ['n1'], args, variants: {}, config: {} };
+  const nemesis = { ...random, randomFaults: ['kill'], hasScenarios: true };
+  const plan = planFor({ config: redis.config, durableIf: redis.durableIf }, { system, nemesis, open: ['faults'] });
+  expect(plan.aims?.scenarioFaults?.includes('power-cut-all') ?? false).toBe(isCut);
 });
 
 it('replaces the random schedule only on request, and not in a short run', () => {

@@ -44,12 +44,15 @@ const ALONE_MS = { failoverMin: 8000, failoverMax: 40_000, ofServices: 10_000, o
 interface Subject {
   readonly system: ResolvedSystem;
   readonly config: JsonObject;
+  readonly args: readonly string[];
   readonly nodes: readonly NodeId[];
   /** Undefined if the suite chooses the nodes. */
   readonly services: readonly ServicePlan[] | undefined;
   readonly workload: Workload;
   readonly support: FaultSupport;
 }
+
+type Cluster = Pick<Subject, 'config' | 'args' | 'nodes'>;
 
 interface ScenarioRequest extends Subject {
   readonly randomFaults: readonly string[];
@@ -121,10 +124,11 @@ export function servicesThatFailOver(subject: Subject): string[] {
 }
 
 /** If a durable store with a leader does not say who serves, the first scenario finds out whether it fails over. */
-function canFailOver({ nodes, hasLeader, takesClients, runs }: ServicePlan, { system, config, services, support }: Subject): boolean {
+function canFailOver({ nodes, hasLeader, takesClients, runs }: ServicePlan, subject: Subject): boolean {
+  const { system, config, args, services, support } = subject;
   if (nodes.length < FAILOVER_NODES_MIN || runs === 'job') return false;
   const own = { services: [serviceOf(system, nodes[0] ?? '')] } as const;
-  if (!declaresWhoServes(own)) return hasLeader && support.leader && promisesDurability(system, { config, nodes });
+  if (!declaresWhoServes(own)) return hasLeader && support.leader && promisesDurability(system, { config, args, nodes });
   const whoServes = whoServesWith(own, config);
   const serves = (up: readonly NodeId[]): boolean => whoServes({ nodes, up, cuts: [] }).length > 0;
   // Without a reported leader, only a service's own answers show a failover. Replicas that each serve alone elect nobody.
@@ -143,14 +147,14 @@ export function isDurabilityAssumed(system: ResolvedSystem, { system: planned }:
   return planned.from !== undefined && declaredDurability(system, planned) === undefined && promisesDurability(system, planned);
 }
 
-function promisesDurability(system: ResolvedSystem, cluster: Pick<Subject, 'config' | 'nodes'>): boolean {
+function promisesDurability(system: ResolvedSystem, cluster: Cluster): boolean {
   const known = checkersFor(system);
   const isImplied = checkerNames(system.catalog.checkers).some((name) => known.get(name)?.impliesDurability === true);
   return declaredDurability(system, cluster) ?? isImplied;
 }
 
-function declaredDurability({ catalog }: ResolvedSystem, { config, nodes }: Pick<Subject, 'config' | 'nodes'>): boolean | undefined {
-  return catalog.durable ?? catalog.durableIf?.(config, nodes.length);
+function declaredDurability({ catalog }: ResolvedSystem, { config, args, nodes }: Cluster): boolean | undefined {
+  return catalog.durable ?? catalog.durableIf?.(config, nodes.length, args);
 }
 
 /** Gives a plan the time for its scenarios, and the clients and polls that show their effects. What the user has stated holds. */

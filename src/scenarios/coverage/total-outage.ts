@@ -56,5 +56,5 @@ export function adviceForTotalOutage({ isDurable }: FullScenarioView): string {
   if (isDurable === undefined)
     return 'If writes are on disk, declare `durable: true`; with a suite or --nemesis, add kill-all and power-cut-all';
   if (isDurable) return 'Add kill-all and power-cut-all to the faults';
-  return 'The system does not promise to keep its writes if all nodes stop. To try that anyway, add kill-all and power-cut-all to the faults';
+  return 'The system does not declare that it keeps its writes if all nodes stop. To try that anyway, add kill-all and power-cut-all to the faults';
 }

@@ -22,7 +22,7 @@ export const unsyncedAck: FullScenario<ServiceView> = {
   unavailable(_service, view) {
     if (view.allows('power-cut-all')) return undefined;
     if (view.isDurable === undefined) return 'If writes are on disk before they are acknowledged, declare `durable: true`';
-    if (!view.isDurable || !view.tolerates('power-cut')) return 'The system does not promise to keep its writes in a power cut';
+    if (!view.isDurable || !view.tolerates('power-cut')) return 'The system does not declare that it keeps its writes in a power cut';
     return 'Use --world namespaces; if you name the faults, also add power-cut-all';
   },
   *run({ nodes, failoverMs = Infinity }, context) {
