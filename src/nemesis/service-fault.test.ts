@@ -257,17 +257,23 @@ describe('a fault that the leader begins and ends', () => {
 });
 
 it.each([
-  ['n1', 1000, 'idle'],
-  ['n2', 1000, 'missing'],
-  ['n1', 5000, 'missing'],
-])('after a kill of one program of n1, a task that fails on %s at %i ms is %s', (node, atMs, state) => {
+  ['n1', 1000, 3, 'in-force'],
+  ['n1', 1000, Number.POSITIVE_INFINITY, 'missing'],
+  ['n2', 1000, 1, 'missing'],
+  ['n1', 5000, 1, 'missing'],
+])('after a kill of one program of n1, a task on %s at %i ms that fails %d times is %s', (node, atMs, failureCount, state) => {
   const task: Probe = { method: 'POST', path: '/compact' };
   const own = { 'kill-server': { description: '', begin, isolates: true }, compact: { description: '', begin: task } } as const;
   const steps = [
     { id: 'f1', kind: 'kill-server', target: ['n1'], when: { atMs: 100 }, forMs: 100 },
     { id: 'f2', kind: 'compact', target: [node], when: { atMs }, forMs: 100 },
   ] as unknown as FaultStep[];
-  const ask: Cluster['ask'] = (_node, probe, done) => (probe === task ? done(new Error('nothing listens')) : done(undefined, null));
+  let askedCount = 0;
+  const ask: Cluster['ask'] = (_node, probe, done) => {
+    if (probe === task) askedCount += 1;
+    if (probe === task && askedCount <= failureCount) done(new Error('nothing listens'));
+    else done(undefined, null);
+  };
   const { world, report } = play(steps, ({ cluster }) => Object.assign(cluster, { ask }), 42, {}, own);
   world.runUntil(10_000);
   expect(report('f2').state).toBe(state);

@@ -20,6 +20,8 @@ import type { Strike } from './targets.ts';
 
 /** How long the leader is asked to begin a fault. There may be no leader for longer: then the fault has no effect. */
 const BEGIN_BY_LEADER_MS = 2000;
+/** How long a request is repeated that another fault may have made fail. If it still fails then, it is itself to blame. */
+const BEGIN_WHILE_ISOLATED_MS = 5000;
 /**
  * How long the request to end a fault is repeated. A fault that stays in force would look like the system's failure to recover. A leader may
  * first have to be elected, and to bring other nodes up to date.
@@ -45,8 +47,10 @@ export interface ServiceFaultContext {
   leader(service?: string): NodeId | undefined;
   /** Ends the run because a fault stays in force: the rest of the run would prove nothing. */
   failed(error: Error): void;
-  /** Whether another fault explains it if the request to this node fails. */
-  mayFail?(node: NodeId): boolean;
+  /** Whether the plan has aimed another fault at this request, and so expects it to fail. */
+  mayFail?(): boolean;
+  /** Whether another of the system's own faults may keep this node from answering, although the node is up. */
+  isNodeIsolated?(node: NodeId): boolean;
 }
 
 interface FaultRequests {
@@ -74,7 +78,7 @@ export function createServiceFault(
   /** The nodes that may still be carrying out `begin`, each with the error of that request. */
   const overdue = new Map<NodeId, Error>();
 
-  function beginOn(node: NodeId, done: () => void): void {
+  function beginOn(node: NodeId, done: () => void, retries: Deadline): void {
     const isGone = (): boolean => cluster.lost(node) !== undefined || cluster.state(node) !== 'up';
     const boot = cluster.boot(node);
     const hasEnded = (): boolean => cluster.state(node) === 'down' || cluster.boot(node) !== boot;
@@ -85,12 +89,14 @@ export function createServiceFault(
     };
     const answered = (error: Error | undefined, answer: Json = null): void => {
       // A leader that gave no answer may nevertheless have done what it was asked for, and a paused node does it when it goes on.
-      if (error === undefined || isByLeader(begin) || !(hasEnded() || hadNoEffect(node, error))) affected.add(node);
+      if (error === undefined || isByLeader(begin) || !(hasEnded() || hadNoEffect(error))) affected.add(node);
       if (error === undefined) {
         answers[node] = answer;
         conclude({ state: 'in-force' });
       } else if (isGone()) conclude({ state: 'merged' });
-      else if (hadNoEffect(node, error)) conclude({ state: 'idle', reason: error.message });
+      else if (hadNoEffect(error)) conclude({ state: 'idle', reason: error.message });
+      else if (end === undefined && context.isNodeIsolated?.(node) === true && !retries.isExpired())
+        clock.timer(ASK_AGAIN_MS, () => beginOn(node, done, retries));
       else {
         strikes.set(node, { state: 'missing', reason: error.message });
         const isLate = codeOf(error) === tooLate || clock.now() - askedAtMs >= (answerMs ?? Number.POSITIVE_INFINITY);
@@ -115,10 +121,10 @@ export function createServiceFault(
    * Whether the system could not do this now, so the fault is not to blame. There may be no leader for some time. A slow node may still do
    * what it was asked for, and a fault that is aimed at it may make it fail; this is no problem if nothing has to be undone.
    */
-  function hadNoEffect(node: NodeId, error: Error): boolean {
+  function hadNoEffect(error: Error): boolean {
     const code = codeOf(error);
     if (isByLeader(begin)) return code !== mistaken;
-    return code === refusedNow || (end === undefined && (code === tooLate || context.mayFail?.(node) === true));
+    return code === refusedNow || (end === undefined && (code === tooLate || context.mayFail?.() === true));
   }
 
   function endOn(node: NodeId, done: () => void): void {
@@ -155,7 +161,7 @@ export function createServiceFault(
   }
 
   return {
-    begin: (done) => forAll(nodes, beginOn, done),
+    begin: (done) => forAll(nodes, (node, begun) => beginOn(node, begun, retryFor(BEGIN_WHILE_ISOLATED_MS)), done),
     end: (done) =>
       forAll(
         nodes.filter((node) => affected.has(node)),

@@ -192,8 +192,9 @@ export class Step {
 
   #tryResolve(requested: FaultStep = this.#step): void {
     const isAdded = this.#context.endOfDrawn !== undefined && isAddedTask(this.#step);
-    const mayFail = (node: NodeId): boolean => (isAdded && this.#context.disturbed(this.id)) || this.#context.isIsolated(node, this.id);
-    const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, mayFail });
+    const mayFail = (): boolean => isAdded && this.#context.disturbed(this.id);
+    const isNodeIsolated = (node: NodeId): boolean => this.#context.isIsolated(node, this.id);
+    const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, mayFail, isNodeIsolated });
     if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;
     else if ('impossible' in resolution) this.#miss(resolution.impossible);
     else if (this.#context.seenOperations?.isAwaitedBy(this.#step) === true) this.#awaitOperation(resolution, this.#context.seenOperations);

@@ -39,7 +39,7 @@ it.each([
   [['--appendfsync', 'no'], false],
 ])('cuts the power of a single Redis with the arguments %j: %s', (args, isCut) => {
   const system = { name: 'store', nodes: ['n1'], args, variants: {}, config: {} };
-  const nemesis = { ...random, randomFaults: ['kill'], hasScenarios: true };
+  const nemesis = { ...random, randomFaults: ['kill'], hasScenarios: true } as const;
   const plan = planFor({ config: redis.config, durableIf: redis.durableIf }, { system, nemesis, open: ['faults'] });
   expect(plan.aims?.scenarioFaults?.includes('power-cut-all') ?? false).toBe(isCut);
 });
