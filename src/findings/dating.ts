@@ -89,7 +89,7 @@ function outageSpan({ rule, node }: Finding, { history, fellBehindAtMs }: DatedR
   const phases = history.filter(({ f, process }) => f === 'phase' && process === 'nemesis');
   const startOf = (name: string): number => phases.findIndex(({ value }) => isJsonObject(value) && value['name'] === name);
   const majority = startOf('core');
-  if (rule.startsWith('core-') && majority !== -1) {
+  if (isOfMajorityPhase(rule) && majority !== -1) {
     const next = phases[majority + 1];
     return { fromMs: (phases[majority]?.time ?? 0) / 1e6, toMs: next === undefined ? endMs : next.time / 1e6 };
   }
@@ -123,9 +123,21 @@ export function scenariosOf(
   const withFault = attempts.filter(({ result, ran }) => hasInjected(suspects, result, ran));
   const unrecovered = checker === 'liveness' ? results.filter(({ didNotRecover }) => didNotRecover === true) : [];
   const candidates = (withFault.length > 0 ? withFault : attempts.slice(-1)).map(({ result }) => result);
+  const majority = checker === 'liveness' && isOfMajorityPhase(finding.rule) ? results.find(ranMajorityPhase) : undefined;
+  if (majority !== undefined && unrecovered.length === 0)
+    return [{ name: majority.scenario, ...defined({ description: majority.description }) }];
   const named = unrecovered.length > 0 ? unrecovered : candidates;
   const distinct = named.filter(({ scenario }, i) => named.findIndex((other) => other.scenario === scenario) === i);
   return withoutLatest(distinct.map(({ scenario, description, place }) => ({ name: scenario, ...defined({ description, place }) })));
+}
+
+function isOfMajorityPhase(rule: string): boolean {
+  return rule.startsWith('core-');
+}
+
+/** This scenario only chooses the faults of the phase, so its span ends where the phase begins. */
+function ranMajorityPhase({ scenario, spans }: ScenarioResult): boolean {
+  return scenario === 'majority-serves' && spans.length > 0;
 }
 
 /** A list that is cut says so, because the finding may have arisen in a scenario that it leaves out. */

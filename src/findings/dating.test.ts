@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import type { FaultReport, ScenarioResult } from '../core/index.ts';
+import { scenariosOf } from './dating.ts';
+
+it.each([
+  ['core-restless', {}, 'majority-serves'],
+  ['core-stuck', {}, 'majority-serves'],
+  ['core-stuck', { didNotRecover: true }, 'slow-catch-up'],
+  ['no-convergence', {}, 'slow-catch-up'],
+] as const)('%s from the start of the majority phase, after a scenario with %j, is in %s', (rule, more, name) => {
+  const results: ScenarioResult[] = [
+    { scenario: 'slow-catch-up', state: 'tested', detail: '', spans: [{ fromMs: 1000, toMs: 2001 }], ...more },
+    { scenario: 'majority-serves', state: 'not-triggered', detail: '', spans: [{ fromMs: 2000, toMs: 2001 }] },
+  ];
+  const faults = [{ id: 'f1', scenario: 'slow-catch-up', beganAtMs: 1000, endedAtMs: 1500 }] as FaultReport[];
+  const found = { checker: 'liveness', finding: { rule, message: '' } };
+  expect(scenariosOf(found, { fromMs: 2000.3, toMs: 9000 }, results, faults)).toEqual([{ name }]);
+});
