@@ -11,6 +11,8 @@ export interface Command {
   readonly build: Build;
   /** The arguments of `run`, without the world, the seed and the bug. */
   readonly args: readonly string[];
+  /** The arguments of further commands, each for the case that the one before it stopped too early. */
+  readonly continuations?: readonly (readonly string[])[];
 }
 
 /** The other build gets only the default run. `init` writes its suite into `project`. */
@@ -28,9 +30,16 @@ export async function prepareCommands(
       await requireOutput(build, ['init', project, '--only', 'suite']);
       commands.push({ row: 'init', build, args: [join(project, 'faultline.yaml'), '--grep', 'faults'] });
     }
-    if (rows.includes('all')) commands.push({ row: 'all', build, args: ['--scenario', 'all', '--bail'] });
+    if (rows.includes('all')) commands.push(allScenarios(build));
   }
   return commands;
+}
+
+/** `--bail` only saves time: the row counts what `--scenario all` finds without it. */
+function allScenarios(build: Build): Command {
+  const all = ['--scenario', 'all'];
+  const untraced = [...all, '--checkers', 'linearizability'];
+  return { row: 'all', build, args: [...all, '--bail'], continuations: [[...untraced, '--bail'], untraced] };
 }
 
 /** On real processes, `--bug` runs the bug's directed plan unless a suite is named. */

@@ -20,10 +20,19 @@ const violationSchema = z.object({
 const eventSchema = z.object({ time: z.number() });
 const firstEventSchema = z.object({ value: z.object({ monotonicMs: z.number() }) });
 const summarySchema = z.object({ violated: z.string().nullish() });
+const runsSchema = z.object({ runs: z.array(z.object({ dir: z.string(), outcome: z.string() })) });
 
 /** Whether the output of the reporter `json` says that a gate failed although no checker found a violation. */
 export function missedOnlyLimits(summaryFile: string): boolean {
   return summarySchema.parse(JSON.parse(readFileSync(summaryFile, 'utf8'))).violated === 'limit';
+}
+
+/** Of the runs in the output of the reporter `json`, the first in which a checker found a violation counts. Throws if there is none. */
+export function readFindingsOfRuns(summaryFile: string): FirstFindings {
+  const { runs } = runsSchema.parse(JSON.parse(readFileSync(summaryFile, 'utf8')));
+  const violations = runs.filter(({ outcome }) => outcome === 'violation');
+  if (violations.length === 0) throw new Error('no run has a violation');
+  return new Map(violations.toReversed().flatMap(({ dir }) => [...readFirstFindings(dir)]));
 }
 
 /**
@@ -31,7 +40,7 @@ export function missedOnlyLimits(summaryFile: string): boolean {
  * A finding that cites no time, such as one of liveness, counts at the end of the run.
  * Throws unless the folder holds a violation.
  */
-export function readFirstFindings(runFolder: string): FirstFindings {
+function readFirstFindings(runFolder: string): FirstFindings {
   const verdictText = readFileSync(join(runFolder, 'verdict.json'), 'utf8');
   const { durationMs, results } = violationSchema.parse(JSON.parse(verdictText));
   const history = readFileSync(join(runFolder, 'history.jsonl'), 'utf8').split('\n');

@@ -36,7 +36,7 @@ import {
   runAll,
 } from './builds.ts';
 import { type Command, listBugs, prepareCommands, type RowName, rowNames } from './detection-commands.ts';
-import { type FirstFindings, missedOnlyLimits, readFirstFindings } from './detection-findings.ts';
+import { type FirstFindings, missedOnlyLimits, readFindingsOfRuns } from './detection-findings.ts';
 import { interrupted } from './interrupts.mjs';
 
 interface Result {
@@ -134,17 +134,23 @@ function commandsFor(seed: number): Command[] {
 }
 
 async function measure(variant: string, command: Command, seed: number): Promise<void> {
-  const run = await runOnce(variant, command, seed);
-  if (run === undefined) return;
-  // `--bail` stops at a finding of the trace, although a later scenario may show the bug to clients.
-  const needsMore = command.row === 'all' && run.outcome === 'violation' && ![...run.findings.keys()].some(needsNoTrace);
-  const untraced = needsMore
-    ? await runOnce(variant, { ...command, args: [...command.args, '--checkers', 'linearizability'] }, seed)
-    : undefined;
-  const outcome = untraced?.outcome === 'broken' ? 'broken' : run.outcome;
-  const whole: Run = { ...run, outcome, findings: new Map([...(untraced?.findings ?? []), ...run.findings]) };
+  let last = await runOnce(variant, command, seed);
+  if (last === undefined) return;
+  let whole = last;
+  for (const args of variant === CONTROL ? [] : (command.continuations ?? [])) {
+    if (!mayHaveStoppedEarly(last)) break;
+    last = await runOnce(variant, { ...command, args }, seed);
+    if (last === undefined) return;
+    const outcome = last.outcome === 'broken' || last.outcome === 'violation' ? last.outcome : whole.outcome;
+    whole = { ...whole, outcome, findings: new Map([...last.findings, ...whole.findings]) };
+  }
   runs.push(whole);
   console.error(describe(whole));
+}
+
+/** `--bail` stops at any run that does not pass, although a later scenario may show the bug to clients. */
+function mayHaveStoppedEarly({ outcome, findings }: Result): boolean {
+  return (outcome === 'violation' || outcome === 'inconclusive') && ![...findings.keys()].some(needsNoTrace);
 }
 
 /** Undefined if the benchmark was interrupted. */
@@ -186,7 +192,7 @@ function resultOf(exitCode: number | undefined, runFolder: string): Result {
   if (outcome !== 'violation') return { outcome, findings: new Map() };
   try {
     if (missedOnlyLimits(join(runFolder, SUMMARY_FILE))) return { outcome: 'missed a limit', findings: new Map() };
-    return { outcome, findings: readFirstFindings(join(runFolder, 'latest')) };
+    return { outcome, findings: readFindingsOfRuns(join(runFolder, SUMMARY_FILE)) };
   } catch (error) {
     console.error(`The exit code is 1, but ${runFolder} has no readable violation: ${error}`);
     return { outcome: 'broken', findings: new Map() };
