@@ -226,7 +226,7 @@ First finding: the ${clock} time from the start of a run to the last event that 
 finding cites, or to the run's end if none cites a time; median of the runs that found their bug.`);
   if (chosenRows.includes('all'))
     console.log(
-      'The row `all` counts only the first scenario that fails, and the time within its run. If only the trace shows the bug, it runs again with `--checkers linearizability`.',
+      'The row `all` counts only the first scenario that fails, and the time within its run. Until a finding needs no trace, it runs again with `--checkers linearizability`, and then without `--bail`.',
     );
   if (!chosenRows.includes('default')) console.log('Without the row `default`, no row is compared with it.');
 }
