@@ -1,14 +1,16 @@
 /** Each field of a service is given to `b`, which follows a plain service `a`, and must have its effect there. */
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { reportMissing } from '../../../nodes/test-programs.ts';
 import { subjectOf } from '../../cli/options/subject.ts';
+import type { Cluster } from '../../cluster/index.ts';
 import { chooseDiskMethod } from '../../cluster/local/index.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import { timingOf, whoServesWith, worldNamed } from '../../core/index.ts';
 import { buildImage, programLayer } from '../../images/test-images.ts';
 import { expandEntry, faultSupport } from '../../run/index.ts';
+import { watchSnapshotLines } from '../../run/phases/node-watch.ts';
 import { fields } from '../../system/resolve.ts';
 import { runBuilt, startCli } from '../support/test-cli.ts';
 import { powerCutsOf, salesAt, type TillOptions, type TillRun, Tills } from './test-tills.ts';
@@ -79,6 +81,20 @@ describe('in the plan', () => {
     const { plan, support } = await planned(`traced: true, ${given}`);
     expect(plan.system).toMatchObject({ roles: expect.arrayContaining(['b.cashier']), epochName: 'shift', traceContains: ['storage'] });
     expect(support.messageTypes).toEqual(['tally']);
+  });
+
+  itCovers('snapshotPattern', 'applies to its log only', async () => {
+    const { system } = await planned('snapshotPattern: /restored/');
+    const count = (node: string, line: string) => {
+      const logged = vi.fn();
+      const watchLogs: Cluster['watchLogs'] = (listener) => {
+        listener(node, line);
+        return () => {};
+      };
+      watchSnapshotLines({ watchLogs } as Cluster, system, logged);
+      return logged.mock.calls.length;
+    };
+    expect([count('b-1', 'restored'), count('b-1', 'opened'), count('a-1', 'restored')]).toEqual([1, 0, 0]);
   });
 
   itCovers('notesDurable', 'spares the disk images only if the other service has it too', async () => {
