@@ -24,7 +24,7 @@ import { majorityServes } from './coverage/majority-serves.ts';
 import { recovery } from './coverage/recovery.ts';
 import { totalOutage } from './coverage/total-outage.ts';
 import { candidateRestarts } from './database/candidate-restarts.ts';
-import { interruptedCompaction, unsyncedAck } from './database/crashes.ts';
+import { interruptedCompaction, laggingVoter, unsyncedAck } from './database/crashes.ts';
 import { fullSpeed, testsStore } from './database/full-speed.ts';
 import * as members from './database/members.ts';
 import * as snapshots from './database/snapshots.ts';
@@ -77,6 +77,7 @@ export const registry: readonly Registration[] = [
   { scenario: snapshots.snapshotCatchUp, group: 'database', suits: 'replicas', isDefaultOf: () => true },
   { scenario: candidateRestarts, group: 'database', suits: 'replicas' },
   { scenario: snapshots.snapshotRestart, group: 'database', suits: 'replicas' },
+  { scenario: laggingVoter, group: 'database', suits: 'replicas' },
   { scenario: interruptedCompaction, group: 'database' },
   { scenario: snapshots.interruptedTransfer, group: 'database', suits: 'replicas' },
   { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas' },
@@ -122,6 +123,7 @@ export {
   fullSpeed,
   gracefulStop,
   interruptedCompaction,
+  laggingVoter,
   majorityServes,
   repeatedKills,
   resetStorm,

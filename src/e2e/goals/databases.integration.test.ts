@@ -52,6 +52,13 @@ it.each([
   expect(await once(scenario, '--bug', bug)).toMatchObject({ code: 1 });
 });
 
+it('lagging-voter shows clients a vote and an entry that a follower had not synced', async () => {
+  const options = ['--checkers', 'linearizability'];
+  expect(await once('lagging-voter', ...options)).toMatchObject({ code: 0 });
+  expect(await once('lagging-voter', ...options, '--bug', 'vote-before-durable')).toMatchObject({ code: 1 });
+  expect(await once('lagging-voter', ...options, '--bug', 'ack-before-fsync')).toMatchObject({ code: 1 });
+});
+
 it('unsynced-ack shows the clients of one node a write that was not synced', async () => {
   const options = ['--nodes', '1', '--checkers', 'linearizability'];
   expect(await once('unsynced-ack', ...options)).toMatchObject({ code: 0 });

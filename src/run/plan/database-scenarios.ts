@@ -1,7 +1,7 @@
 /** Which of the scenarios for databases a plan gets, and the faults that these need. */
 import { type AimsPlan, isForScenarios, type NodeId, type ResolvedSystem, type ScenarioSelection } from '../../core/index.ts';
 import { type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
-import { interruptedCompaction, snapshotRestart, systemFaults, unsyncedAck } from '../../scenarios/index.ts';
+import { interruptedCompaction, laggingVoter, snapshotRestart, systemFaults, unsyncedAck } from '../../scenarios/index.ts';
 
 export interface DatabaseRequest {
   readonly system: ResolvedSystem;
@@ -38,7 +38,8 @@ export function faultsOfDatabaseScenarios(extent: AimsPlan['databaseScenarios'],
   if (hasSnapshots && !support.messages) wanted.push('reset');
   const hasUnsyncedAck = has(unsyncedAck) || (only === undefined && !hasFailovers);
   const mayCutPower = isDurable && namedKinds.includes('kill') && isPossible('power-cut-all');
-  if (has(interruptedCompaction) || has(snapshotRestart) || (hasUnsyncedAck && mayCutPower)) wanted.push('slow-disk');
+  const slowsSyncs = [interruptedCompaction, laggingVoter, snapshotRestart].some(has);
+  if (slowsSyncs || (hasUnsyncedAck && mayCutPower)) wanted.push('slow-disk');
   if (mayCutPower && (has(interruptedCompaction) || hasUnsyncedAck)) wanted.push('power-cut-all');
   // A pause of the load breaks nothing, so even `defaultFaults` does not rule it out.
   const pausesLoad = hasUnsyncedAck && mayCutPower && !Object.hasOwn(support.faults, 'pause-load');

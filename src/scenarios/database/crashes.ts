@@ -1,7 +1,7 @@
 /** Scenarios that stop a node at a moment at which its files matter. */
-import type { FullScenario, ServiceView } from '../../system/index.ts';
+import type { FullScenario, FullScenarioContext, NodeId, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
 import { replicasOf } from '../faults.ts';
-import { crashKindOf, type FaultPlace, placesOfFaults, unlessAllowed } from './purposes.ts';
+import { crashKindOf, type FaultPlace, placesOfFaults, slowSyncs, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
 /** A power cut may keep what was not synced, and a crash may come too late. So each scenario has several. */
@@ -31,9 +31,7 @@ export const unsyncedAck: FullScenario<ServiceView> = {
     for (let count = 0; count < CRASH_COUNT; count += 1) {
       const calmMs = view.nowMs();
       yield* context.until(() => view.hasWrittenSince(calmMs));
-      const slow = view.allows('slow-disk')
-        ? yield* context.inject({ kind: 'slow-disk', target: 'all', latencyMs }, { mayBeIdle: true })
-        : undefined;
+      const slow = yield* slowSyncs('all', latencyMs, context);
       const slowMs = view.nowMs();
       yield* context.until(() => view.hasWrittenSince(slowMs));
       const pause = view.allows('pause-load')
@@ -47,6 +45,50 @@ export const unsyncedAck: FullScenario<ServiceView> = {
     }
   },
 };
+
+export const laggingVoter: FullScenario<ServiceView> = {
+  name: 'lagging-voter',
+  description:
+    'Followers miss some writes, and then elect a new leader while their syncs are slow. They lose power or are killed as soon as it leads, and the old leader returns in its place. This is repeated at its first acknowledged write. Shows a follower that answers before it has stored its vote or the missed entries.',
+  uses: ['partition', 'kill', 'kill-all'],
+  usesAnyFault: true,
+  needs: ['failover'],
+  places: (view) => view.clusters,
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    yield* crashLaggingVoters(cluster.awaitLeader, cluster, context);
+    yield* cluster.rest(0.6, 0.8);
+    yield* cluster.awaitWrite();
+    yield* crashLaggingVoters(cluster.awaitSuccessor, cluster, context);
+  },
+};
+
+/** The crash comes when `awaitLeader` returns. The new leader is then partitioned, because it has all that its voters may have lost. */
+function* crashLaggingVoters(
+  awaitLeader: (nodes: readonly NodeId[]) => ScenarioSteps<NodeId>,
+  cluster: ScenarioCluster,
+  context: FullScenarioContext,
+): ScenarioSteps {
+  const oldLeader = cluster.leader();
+  const voters = cluster.minorityWith(cluster.oneOf(cluster.without([oldLeader])), [oldLeader]);
+  const lag = yield* cluster.partition(voters);
+  yield* cluster.rest(0.3, 0.5);
+  yield* cluster.awaitWrite(cluster.without(voters));
+
+  const oldSide = cluster.minorityWith(oldLeader, voters);
+  const oldSideCut = yield* cluster.partition(oldSide);
+  const slow = yield* slowSyncs(voters, Math.ceil(cluster.shortMs / SYNCS_PER_FAILOVER), context);
+  yield* cluster.heal(lag);
+  const newLeader = yield* awaitLeader(cluster.without(oldSide));
+
+  yield* context.start({ kind: crashKindOf(context.view), target: voters }, { forMs: DOWN_MS });
+  const newLeaderCut = yield* cluster.partition([newLeader]);
+  if (slow !== undefined) yield* context.heal(slow);
+  yield* cluster.heal(oldSideCut);
+  yield* context.awaitEnd();
+  yield* cluster.awaitWrite(cluster.without([newLeader]));
+  yield* cluster.heal(newLeaderCut);
+}
 
 export const interruptedCompaction: FullScenario<FaultPlace> = {
   name: 'interrupted-compaction',
@@ -66,7 +108,7 @@ export const interruptedCompaction: FullScenario<FaultPlace> = {
   *run({ name: kind, service }, context) {
     const { view } = context;
     const target = [view.random.item(replicasOf(service, view), 'compacts', view.steps().length)];
-    if (view.allows('slow-disk')) yield* context.inject({ kind: 'slow-disk', target, latencyMs: SLOW_SYNC_MS }, { mayBeIdle: true });
+    yield* slowSyncs(target, SLOW_SYNC_MS, context);
     // The first task runs to its end, which shows that it works and how long it takes.
     const fromMs = view.nowMs();
     yield* context.heal(yield* context.inject({ kind, target }));

@@ -1,5 +1,13 @@
 /** Finds the faults of a system by what they are for. */
-import type { FullScenarioView, ServiceView, SystemFaultView } from '../../system/index.ts';
+import type {
+  FullScenarioContext,
+  FullScenarioView,
+  InjectedFault,
+  NodeId,
+  ScenarioSteps,
+  ServiceView,
+  SystemFaultView,
+} from '../../system/index.ts';
 
 /** A fault of the system. If it has none that suits, the service is the only place, so that a pass names the scenario. */
 export interface FaultPlace {
@@ -28,6 +36,16 @@ export function unlessAllowed({ name }: SystemFaultView, view: FullScenarioView)
 /** A power cut shows more than a kill, because the page cache is gone too. */
 export function crashKindOf(view: FullScenarioView): 'kill' | 'power-cut' {
   return view.allows('power-cut') ? 'power-cut' : 'kill';
+}
+
+/** Undefined if the run may not slow disks down. A scenario counts even if no sync comes. */
+export function* slowSyncs(
+  target: 'all' | readonly NodeId[],
+  latencyMs: number,
+  context: FullScenarioContext,
+): ScenarioSteps<InjectedFault | undefined> {
+  if (!context.view.allows('slow-disk')) return undefined;
+  return yield* context.inject({ kind: 'slow-disk', target, latencyMs }, { mayBeIdle: true });
 }
 
 /** The first one that the run may inject. */

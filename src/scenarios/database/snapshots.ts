@@ -9,7 +9,7 @@ import type {
   ServiceView,
   SystemFaultView,
 } from '../../system/index.ts';
-import { crashKindOf, faultsFor, snapshotFaultOf, unlessAllowed } from './purposes.ts';
+import { crashKindOf, faultsFor, slowSyncs, snapshotFaultOf, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
 const REQUESTS_MAX = 3;
@@ -63,9 +63,7 @@ export const snapshotRestart: FullScenario<ServiceView> = {
     const cluster = yield* context.cluster(service);
     const node = cluster.oneOf(cluster.without([cluster.leader()]));
     const absence = yield* leaveBehind(node, cluster, context);
-    const slow = context.view.allows('slow-disk')
-      ? yield* context.inject({ kind: 'slow-disk', target: [node], latencyMs: SLOW_SYNC_MS }, { mayBeIdle: true })
-      : undefined;
+    const slow = yield* slowSyncs([node], SLOW_SYNC_MS, context);
     yield* cluster.heal(absence.cut);
     yield* awaitSnapshot(absence, cluster, context);
     yield* cluster.rest(0, cluster.oneOf([0, 0, 0.3]));
