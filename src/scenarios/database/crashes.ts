@@ -81,11 +81,18 @@ function* crashLaggingVoters(
   yield* cluster.heal(lag);
   const newLeader = yield* awaitLeader(cluster.without(oldSide));
 
-  yield* context.start({ kind: crashKindOf(context.view), target: voters }, { forMs: DOWN_MS });
+  let areVotersBack = false;
+  const onEnd = (): void => {
+    areVotersBack = true;
+  };
+  yield* context.start({ kind: crashKindOf(context.view), target: voters }, { forMs: DOWN_MS, onEnd });
   const newLeaderCut = yield* cluster.partition([newLeader]);
   if (slow !== undefined) yield* context.heal(slow);
   yield* cluster.heal(oldSideCut);
-  yield* context.awaitEnd();
+  // Some programs are ready only with a leader, and a node that misses its `readyTimeout` stays down until the load ends.
+  if (!(yield* context.waitFor(() => areVotersBack, context.view.plan.phases.readyTimeoutMs / 2))) {
+    yield* context.giveUp(`without ${newLeader}, its voters did not become ready again`, 'Raise `readyTimeout`');
+  }
   yield* cluster.awaitWrite(cluster.without([newLeader]));
   yield* cluster.heal(newLeaderCut);
 }
