@@ -38,7 +38,10 @@ const stuck = ['no-convergence', 'no-answer', 'no-recovery', 'core-stuck'];
 /** etcd has begun to install a snapshot, and has neither finished nor started again. */
 const unfinishedRestore = /(?<!finished )restoring mvcc store(?!.*(?:(?:restored|finished restoring) mvcc store|etcd[ -]version))/is;
 /** A follower of ZooKeeper has skipped transactions. It also warns, harmlessly, at its first one and at the first of an epoch. */
-const gapInLog = /Got zxid 0x[\da-f]+(?<!00000001) expected 0x[\da-f]{9}/;
+const skippedByFollower = /Got zxid 0x[\da-f]+(?<!00000001) expected 0x[\da-f]{9}/;
+/** A follower's log ends within the gap of its leader, who cuts it back to an earlier epoch. The last eight digits count within an epoch. */
+const truncatedIntoGap = /peerLastZxid=0x([\da-f]+)[\da-f]{8}\n(?:.*\n){0,5}?.*Sending TRUNC zxid=0x(?!\1[\da-f]{8}\b)/;
+const gapInLog = new RegExp(`${skippedByFollower.source}|${truncatedIntoGap.source}`);
 
 export const bugs: readonly Bug[] = [
   {

@@ -51,6 +51,8 @@ it.each([
   ['Got zxid 0x2000000af expected 0x10000007c', 'zookeeper-gap-in-log'],
   ['Got zxid 0x2000000af expected 0x1', 'zookeeper-diff-sync'],
   ['Got zxid 0x200000001 expected 0x10000007c', 'zookeeper-diff-sync'],
+  ['peerLastZxid=0x300000093\nUse txnlog\nSending TRUNC zxid=0x200000020  for peer sid: 3', 'zookeeper-gap-in-log'],
+  ['peerLastZxid=0x300000093\nUse txnlog\nSending TRUNC zxid=0x300000090  for peer sid: 3', 'zookeeper-diff-sync'],
 ])('counts a lost write after "%s" only as %s', (line, name) => {
   const log = `Getting a diff from the leader 0x2000000b0\n${line}\n`;
   expect(bugsShown('zookeeper', { finding: anomaly('lost-write'), log })).toEqual([name]);
