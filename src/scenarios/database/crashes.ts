@@ -49,7 +49,7 @@ export const unsyncedAck: FullScenario<ServiceView> = {
 export const laggingVoter: FullScenario<ServiceView> = {
   name: 'lagging-voter',
   description:
-    'Followers miss some writes, and then elect a new leader while their syncs are slow. They lose power or are killed as soon as it leads, and the old leader returns in its place. This is repeated at its first acknowledged write. Shows a follower that answers before it has stored its vote or the missed entries.',
+    'Followers that are behind elect a leader while their syncs are slow, and crash. The old leader then replaces the new one. Shows a vote or an entry that is answered before it is stored. The crash comes once at the election, and once at the first acknowledged write.',
   uses: ['partition', 'kill', 'kill-all'],
   usesAnyFault: true,
   needs: ['failover'],
