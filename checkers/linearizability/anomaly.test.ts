@@ -169,7 +169,7 @@ test('replicas that are behind and catch up cause stale reads, and no lost write
   const rows = [put('a'), put('b'), get(1, 'a'), get(2, 'a'), get(0, 'b'), get(2, 'a'), put('c'), get(1, 'b'), get(2, 'a')];
   expect(anomalyOf([...rows, ...finalReads('c')])).toEqual(['stale-read', 1, 0, 4]);
   expect(findingOf([...rows, ...finalReads('c')])?.message).toContain(
-    "The newer value was not lost: process 0's get at n1 (0.008 s to 0.009 s) saw it afterwards.",
+    "The newer value still existed: process 0's get at n1 (0.008 s to 0.009 s) saw it afterwards.",
   );
 });
 

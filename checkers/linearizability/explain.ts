@@ -147,7 +147,7 @@ function explainAnomaly(anomaly: Anomaly, hasStates: boolean, moment: Moment): s
       `Before a newer write was called, ${named(witness, moment)} had already seen ${writtenValue(wrote)}: its write took effect twice, or one of the two answers is wrong.`,
     ];
   if (missed === null) return [];
-  if (kind === 'stale-read') return [`The newer value was not lost: ${named(witness, moment)} saw it afterwards.`];
+  if (kind === 'stale-read') return [`The newer value still existed: ${named(witness, moment)} saw it afterwards.`];
   if (kind !== 'lost-write') return [];
   if (witness.f === 'cas')
     return [`An acknowledged write is lost, one of two: ${named(witness, moment)} succeeded without ${named(missed, moment)}.`];

@@ -127,7 +127,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         // The details follow when the run has ended. Until then a terminal shows a finding of each rule, and a log only that there is one.
         if (progress.isTerminal) progress.print(`${found}: ${readable(describeFinding(finding))}`);
         else if (rules.size === 0) progress.print(`${found}: a violation; the details follow when the run has ended`);
-        if (isStopAdviceOwed) progress.print('the run goes on to its end; --stop-on-violation ends a run at its first finding');
+        if (isStopAdviceOwed) progress.print('the run goes on; --stop-on-violation ends a run at its first finding');
         isStopAdviceOwed = false;
         rules.add(rule);
       },

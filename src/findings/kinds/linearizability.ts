@@ -93,7 +93,7 @@ function describeAnomaly(kind: AnomalyKind, wrong: WrongAnswer, key: string | un
 /** Whether an acknowledged write is gone, as far as the record shows it, as a sentence with a blank at its end; empty if that is not the question. */
 export function describeLoss(finding: WithEvidence): string {
   const kind = anomalyKindOf(finding);
-  if (kind === 'stale-read') return 'The newer value was not lost. ';
+  if (kind === 'stale-read') return 'The newer value still existed afterwards. ';
   return kind === 'missed-write' ? 'This answer does not show whether the write was lost, or only the answer was old. ' : '';
 }
 

@@ -134,7 +134,7 @@ function witnessSentences(run: Run, rows: FindingRows): string[] {
   if (kind === 'missed-write') return ['These operations do not show whether the write was lost or the answer was only out of date.'];
   if (witness === undefined) return [];
   const seen = lower(describeOperation(run, witness));
-  if (kind === 'stale-read') return [`The write was not lost: ${seen}.`];
+  if (kind === 'stale-read') return [`The write still existed afterwards: ${seen}.`];
   if (kind === 'value-returned')
     return [
       `It had been seen already, before a newer write was called: ${seen}. Either its write took effect twice, or one of the two answers is wrong.`,

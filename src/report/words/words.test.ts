@@ -114,7 +114,7 @@ describe('the effect of a violation on clients', () => {
   });
 
   it('is said first if an old answer may look like a lost write', () => {
-    expect(describeLoss(found('stale-read'))).toContain('was not lost');
+    expect(describeLoss(found('stale-read'))).toContain('still existed afterwards');
     expect(describeLoss(found('missed-write'))).toContain('does not show whether the write was lost');
     expect(describeLoss(found('lost-write'))).toBe('');
   });
