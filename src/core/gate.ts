@@ -1,3 +1,4 @@
+import type { Span } from './spans.ts';
 import type { Ms } from './time.ts';
 
 /**
@@ -26,14 +27,22 @@ export interface RunFigures {
    * loop (`rate: 0`), where latency only reflects throughput.
    */
   readonly latencyMs: Ms | null;
-  /** The time from the end of a period with faults to the first write that ended `ok`. */
+  /** The time from the end of a period with faults to the first write that ended `ok`. Background latency is no fault here. */
   readonly recovery: {
     /** Null if no recovery was measured completely. */
     readonly longestMs: Ms | null;
     readonly count: number;
     /** Recoveries that the next fault, or the end of the load, interrupted before the write: each took longer than measured. */
     readonly cutShort: { readonly longestMs: Ms | null; readonly count: number };
+    /** The run had background latency, during which earlier releases measured no recovery. */
+    readonly isBesideLatency?: true;
   };
+  /** Null if no write was sent. Absent in runs of earlier releases. */
+  readonly downtime?: Downtime | null;
+  /** For each scenario and place that ran. Absent if there is none, and in runs of earlier releases. */
+  readonly scenarios?: readonly ScenarioFigures[];
+  /** The operations that were due at the load's rate, but that their clients skipped while they waited for an answer. Absent without a rate. */
+  readonly unsentCount?: number;
   /** Rules of Raft that were evaluated at least once. */
   readonly rules: readonly string[];
   /** How long the harness was late during the load, and how many operations were left out of the figures because of it. */
@@ -42,6 +51,36 @@ export interface RunFigures {
   readonly cpu?: CpuUse;
   /** The `figures` of the run's checkers, which cover the whole run. Absent if there are none. */
   readonly ofCheckers?: Readonly<Record<string, number>>;
+}
+
+/** The longest time in which writes were waiting or failing, and none succeeded or was declined. */
+export interface Downtime extends Span {
+  /** The length of the span, without excused times and those in which the harness was late. */
+  readonly ms: Ms;
+  /** The load ended first, so `ms` is a lower bound. */
+  readonly isCutShort?: true;
+  /** The scenario that ran at that time, and its place. */
+  readonly scenario?: string;
+  readonly place?: string;
+  /** The fault that was active for the largest part of that time. */
+  readonly fault?: { readonly id: string; readonly kind: string };
+  /** The longest times without service, in the whole load, that do not count. */
+  readonly excused: {
+    /** For a cluster: the faults left no majority. */
+    readonly withoutMajorityMs?: Ms;
+    /** For a system with services: the faults took one away. */
+    readonly withoutServiceMs?: Ms;
+    /** A node had a hang or a crash that the plan accepts. */
+    readonly knownMs?: Ms;
+  };
+}
+
+/** The longest downtime and recovery while a scenario ran at one place; null if there was none. */
+export interface ScenarioFigures {
+  readonly scenario: string;
+  readonly place?: string;
+  readonly downtimeMs: Ms | null;
+  readonly recoveryMs: Ms | null;
 }
 
 export interface CpuUse {
@@ -65,6 +104,7 @@ export interface GateLimits {
   readonly p99Ms?: Ms;
   readonly p99DuringFaultsMs?: Ms;
   readonly recoveryMs?: Ms;
+  readonly downtimeMs?: Ms;
   readonly minOk?: number;
   /** In each run, by the name of a checker's figure. */
   readonly figures?: Readonly<Record<string, FigureLimit>>;
@@ -87,21 +127,23 @@ export interface FigureLimit {
 
 /**
  * Compares the figures of the entry's runs with those stored in a file. Each value limits a ratio, measured divided by stored median: at
- * most this value for `latency`, `p99` and `recovery`, at least this value for the others. If the stored runs vary more than that among
- * themselves, their variation is allowed.
+ * most this value for `latency`, `p99`, `recovery` and `downtime`, at least this value for the others. If the stored runs vary more than that
+ * among themselves, their variation is allowed.
  */
 export interface BaselineLimit {
   readonly file: string;
   readonly latency: number;
   readonly p99: number;
   readonly recovery: number;
+  /** Absent in campaigns of earlier releases. */
+  readonly downtime?: number;
   readonly ok: number;
   readonly availabilityDuringFaults: number;
   /** The ratios that the suite names; the others are compared only if both sides have figures. */
   readonly named: readonly BaselineRatio[];
 }
 
-export type BaselineRatio = 'latency' | 'p99' | 'recovery' | 'ok' | 'availabilityDuringFaults';
+export type BaselineRatio = 'latency' | 'p99' | 'recovery' | 'downtime' | 'ok' | 'availabilityDuringFaults';
 
 /** The baseline's figures of one entry: one for each of its runs, in the same order in each list; null if not measured. */
 export interface BaselineFigures {
@@ -113,6 +155,8 @@ export interface BaselineFigures {
   readonly latencyMs: readonly (Ms | null)[];
   readonly p99Ms: readonly (Ms | null)[];
   readonly recoveryMs: readonly (Ms | null)[];
+  /** Absent if an earlier release has measured the baseline. */
+  readonly downtimeMs?: readonly (Ms | null)[];
   readonly okCount: readonly (number | null)[];
   readonly availabilityDuringFaults: readonly (number | null)[];
   /** `CpuUse.others` and `CpuUse.waiting`. */
@@ -136,6 +180,7 @@ export type GateLimitName =
   | 'p99'
   | 'p99-during-faults'
   | 'recovery'
+  | 'downtime'
   | 'min-ok'
   | 'figure'
   | 'coverage-rules'
@@ -144,6 +189,7 @@ export type GateLimitName =
   | 'baseline-latency'
   | 'baseline-p99'
   | 'baseline-recovery'
+  | 'baseline-downtime'
   | 'baseline-ok'
   | 'baseline-availability';
 

@@ -3,7 +3,7 @@ import type { UsedImage } from './container.ts';
 import type { CrashResult } from './crash-search.ts';
 import type { FailedNode } from './failed-node.ts';
 import type { FaultReport } from './fault.ts';
-import type { GatedEntry, GateResult, RunFigures } from './gate.ts';
+import type { Downtime, GatedEntry, GateResult, RunFigures } from './gate.ts';
 import type { Goal } from './goal.ts';
 import type { CampaignFinding, DistinctFinding, KnownFinding } from './known.ts';
 import type { ScenarioResult, ScenarioSelection } from './scenario-result.ts';
@@ -141,6 +141,10 @@ export interface CampaignSummary {
   readonly unmatched?: readonly KnownFinding[];
   /** For a pass: what no run has tested. */
   readonly notTested?: string;
+  /** The longest downtime of all runs that have figures, without entries that expect a violation. `run` is absent if there is only one. */
+  readonly downtime?: Downtime & { readonly run?: RunName };
+  /** The sum over the same runs. Absent if it is 0. */
+  readonly unsentCount?: number;
   /** For merged shards: the commands that run what is missing. */
   readonly rerun?: readonly string[];
   /** For a suite: each limit, with the measured and the allowed value. */

@@ -1,5 +1,5 @@
 /** A campaign as Markdown, for a step summary or a comment: the verdict, the gate, the runs, and the problems of runs that did not pass. */
-import type { GateResult, GateState, RunSummary } from '../core/index.ts';
+import type { Downtime, GateResult, GateState, RunSummary } from '../core/index.ts';
 import {
   brief,
   type CampaignDocument,
@@ -7,14 +7,17 @@ import {
   countFaultStates,
   countRuns,
   describeCampaign,
+  describeDowntime,
   describeFaultStates,
   describeOps,
   describeRepeats,
   describeScenarioRun,
   describeSometimes,
+  downtimeOfRun,
   explainRun,
   failedNodeLines,
   formatCount,
+  formatDowntime,
   formatDuration,
   nameLimit,
   nameRun,
@@ -81,6 +84,7 @@ export function renderMarkdown(document: CampaignDocument): string {
 function overviewSection({ label, lines }: OverviewRow): string[] {
   if (label === 'to accept')
     return [`**${label}**, with a reason:`, codeBlock(['known:', ...lines.map((line) => `  - ${line}`)].join('\n'))];
+  if (label === 'downtime') return [`**${label}**: ${escapeMarkdown(lines.join('; '))}`];
   return [`**${label}**`, lines.map((line) => `- ${escapeMarkdown(line)}`).join('\n')];
 }
 
@@ -99,10 +103,18 @@ function scenarioTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) 
     const state = stateOfRun(run);
     const time = state === 'skipped' || run.durationMs === undefined ? '' : formatDuration(run.durationMs);
     const reason = brief(describeScenarioRun(run), EXPLANATION_CHARS_MAX);
-    return row([signs[state], nameScenarioEntry(run), `${run.seed}${repeatOf(run)}`, state, time, reason]);
+    return row([
+      signs[state],
+      nameScenarioEntry(run),
+      `${run.seed}${repeatOf(run)}`,
+      state,
+      time,
+      downtimeCell(run, formatDowntime),
+      reason,
+    ]);
   });
-  const more = runs.length > RUNS_MAX ? [row(['', `and ${formatCount(runs.length - RUNS_MAX)} more`, '', '', '', ''])] : [];
-  return ['| | scenario | seed | outcome | time | |', '|---|---|---|---|---|---|', ...rows, ...more].join('\n');
+  const more = runs.length > RUNS_MAX ? [row(['', `and ${formatCount(runs.length - RUNS_MAX)} more`, '', '', '', '', ''])] : [];
+  return ['| | scenario | seed | outcome | time | downtime | |', '|---|---|---|---|---|---|---|', ...rows, ...more].join('\n');
 }
 
 function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => string, count: number): string {
@@ -116,10 +128,16 @@ function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => st
       describeOps(ops),
       run.faults.length === 0 ? 'none' : describeFaultStates(countFaultStates(run.faults)),
       durationMs === undefined ? '' : formatDuration(durationMs),
+      downtimeCell(run, describeDowntime),
     ]);
   });
-  const more = count > RUNS_MAX ? [row(['', `and ${formatCount(count - RUNS_MAX)} more`, '', '', '', ''])] : [];
-  return ['| | run | outcome | operations | faults | time |', '|---|---|---|---|---|---|', ...rows, ...more].join('\n');
+  const more = count > RUNS_MAX ? [row(['', `and ${formatCount(count - RUNS_MAX)} more`, '', '', '', '', ''])] : [];
+  return ['| | run | outcome | operations | faults | time | downtime |', '|---|---|---|---|---|---|---|', ...rows, ...more].join('\n');
+}
+
+function downtimeCell(run: RunSummary, describe: (downtime: Downtime) => string): string {
+  const downtime = downtimeOfRun(run);
+  return downtime === undefined ? '' : describe(downtime);
 }
 
 function details(run: RunSummary, repeat: string): string {

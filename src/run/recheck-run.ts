@@ -107,6 +107,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     faults,
     goals: earlier?.goals,
     scenarios: earlier?.scenarios,
+    earlierFigures: earlier?.figures,
     statuses: record.statuses,
     reproduce: earlier?.reproduce ?? `npx faultline run ${quote(fromHere(join(reader.dir, 'plan.json')))}`,
     scenarioBase: scenarioBaseOf(earlier?.nextSteps),

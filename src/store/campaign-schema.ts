@@ -50,7 +50,7 @@ const summary = z.object({
 });
 
 const ratios = { latency: number, p99: number, recovery: number, ok: number, availabilityDuringFaults: number };
-const baselineLimit = z.object({ file: text, named: z.array(text), ...ratios });
+const baselineLimit = z.object({ file: text, named: z.array(text), downtime: number.optional(), ...ratios });
 
 const coverageLimit = z.object({ sometimes: z.union([z.literal('all'), z.array(text)]).optional() }).catchall(number);
 

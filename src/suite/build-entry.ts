@@ -2,6 +2,7 @@ import { dirname, isAbsolute, join, parse } from 'node:path';
 import {
   type AnyFault,
   type BaselineLimit,
+  type BaselineRatio,
   brief,
   builtInKindOf,
   defined,
@@ -303,10 +304,14 @@ function missing(key: keyof FileEntry, path: Path, names: readonly string[]): Pr
 const checkersOfEveryRun = ['liveness', 'crashes', 'trace', 'assertions'];
 
 /** A busy machine easily changes tail latencies and throughput, but hardly the latency of the fastest operations. */
-const defaultRatios = { latency: 1.5, p99: 2, recovery: 2, ok: 0.6, availabilityDuringFaults: 0.9 } as const satisfies Omit<
-  BaselineLimit,
-  'file' | 'named'
->;
+export const defaultRatios: Readonly<Record<BaselineRatio, number>> = {
+  latency: 1.5,
+  p99: 2,
+  recovery: 2,
+  downtime: 1.5,
+  ok: 0.6,
+  availabilityDuringFaults: 0.9,
+};
 
 /** What an entry expects; unknown names of checkers are added to `problems`. */
 function buildExpectation(expect: FileExpectation, path: Path, known: KnownNames, problems: Problem[]): Expectation {
@@ -333,6 +338,7 @@ function buildGate({ entry: { gate = {} }, gatePathOf }: ExpandedEntry, suiteFil
     ...converted('p99Ms', gate.p99, (value) => toMs(value, gatePathOf('p99'), problems)),
     ...converted('p99DuringFaultsMs', gate.p99DuringFaults, (value) => toMs(value, gatePathOf('p99DuringFaults'), problems)),
     ...converted('recoveryMs', gate.recovery, (value) => toMs(value, gatePathOf('recovery'), problems)),
+    ...converted('downtimeMs', gate.downtime, (value) => toMs(value, gatePathOf('downtime'), problems)),
     ...defined({ minOk: gate.minOk, figures: gate.figures }),
     ...converted('coverage', gate.coverage, ({ rules, faultsInForce, sometimes }) => ({
       ...defined({ rules, sometimes }),

@@ -193,6 +193,7 @@ const gate = z
     p99: z.exactOptional(durationWithUnit('99th latency percentile of ok operations outside faults and recoveries')),
     p99DuringFaults: z.exactOptional(durationWithUnit('The same during faults and recoveries; some operations wait until the fault ends')),
     recovery: z.exactOptional(durationWithUnit('Maximum time from the end of a period with faults to the next successful write')),
+    downtime: z.exactOptional(durationWithUnit('Maximum time in which writes wait or fail, and none succeeds or is declined')),
     minOk: z.exactOptional(z.int().min(1).describe('Minimum number of operations of the load that end ok')),
     figures: z.exactOptional(
       z
@@ -227,11 +228,12 @@ const gate = z
               latency: ratio('Tolerated ratio to the stored latency, for the fastest quarter of the operations; default 1.5'),
               p99: ratio('The same for the slowest 1 %; default 2'),
               recovery: ratio('Tolerated ratio to the stored time of recovery; default 2'),
+              downtime: ratio('Tolerated ratio to the stored downtime; default 1.5'),
               ok: ratio('Tolerated ratio to the stored number of successful operations; default 0.6'),
               availabilityDuringFaults: ratio('Tolerated ratio to the stored availability; default 0.9'),
             }),
           ],
-          { error: 'expected a file, or { file, latency, p99, recovery, ok, availabilityDuringFaults }' },
+          { error: 'expected a file, or { file, latency, p99, recovery, downtime, ok, availabilityDuringFaults }' },
         )
         .describe(
           'A file, relative to the suite, that `run --update-baseline` writes; later runs are compared with it, allowing for noise',

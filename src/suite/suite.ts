@@ -188,6 +188,7 @@ export interface FileGate {
   readonly p99?: string;
   readonly p99DuringFaults?: string;
   readonly recovery?: string;
+  readonly downtime?: string;
   readonly minOk?: number;
   readonly figures?: NonNullable<GateLimits['figures']>;
   readonly coverage?: { readonly rules?: number; readonly faultsInForce?: Share; readonly sometimes?: 'all' | readonly string[] };
@@ -200,6 +201,7 @@ export interface FileBaseline {
   readonly latency?: number;
   readonly p99?: number;
   readonly recovery?: number;
+  readonly downtime?: number;
   readonly ok?: number;
   readonly availabilityDuringFaults?: number;
 }

@@ -33,7 +33,7 @@ import {
 } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
 import { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from '../../run/index.ts';
-import { readInputFile } from '../../suite/index.ts';
+import { defaultRatios, readInputFile } from '../../suite/index.ts';
 
 /** Keyed by the name of the suite's entry. */
 export type BaselineEntries = Readonly<Record<string, BaselineFigures>>;
@@ -66,6 +66,7 @@ const comparedFigures: readonly ComparedFigure[] = [
   { limit: 'baseline-latency', key: 'latencyMs', ratio: 'latency', ofRuns: median, atLeast: false, floor: 1, format: formatTime },
   { limit: 'baseline-p99', key: 'p99Ms', ratio: 'p99', ofRuns: smallest, atLeast: false, floor: 100, format: formatTime },
   { limit: 'baseline-recovery', key: 'recoveryMs', ratio: 'recovery', ofRuns: median, atLeast: false, floor: 500, format: formatTime },
+  { limit: 'baseline-downtime', key: 'downtimeMs', ratio: 'downtime', ofRuns: median, atLeast: false, floor: 250, format: formatTime },
   {
     limit: 'baseline-ok',
     key: 'okCount',
@@ -108,6 +109,7 @@ export function baselineOf(runs: readonly Pick<RunSummary, 'figures' | 'seed'>[]
     latencyMs: list(({ latencyMs }) => latencyMs),
     p99Ms: list(({ p99Ms }) => p99Ms),
     recoveryMs: list(({ recovery }) => recovery.longestMs),
+    ...(kept.every(({ downtime }) => downtime !== undefined) && { downtimeMs: list(({ downtime }) => downtime?.ms) }),
     okCount: list(({ okCount }) => okCount),
     availabilityDuringFaults: list(({ duringFaults: { answered, asked } }) => (asked === 0 ? null : answered / asked)),
     cpuOfOthers: list(({ cpu }) => cpu?.others),
@@ -173,6 +175,7 @@ function wrongField(value: unknown): string | undefined {
   if (!isJsonObject(value) || typeof value['world'] !== 'string') return 'world';
   return [...comparedFigures.map(({ key }) => key), 'cpuOfOthers', 'cpuWaiting'].find((key) => {
     const list = value[key];
+    if (key === 'downtimeMs' && list === undefined) return false;
     return !Array.isArray(list) || !list.every((figure) => figure === null || (typeof figure === 'number' && figure >= 0));
   });
 }
@@ -201,6 +204,7 @@ export class BaselineComparison {
     const now = baselineOf(this.#runs, 'local');
     const { baseline } = this.#entry;
     return comparedFigures.flatMap((figure) => {
+      if (this.#isTooOldFor(figure)) return [];
       if (this.#comparesMedians && figure.ratio === 'latency' && !this.#limit.named.includes('latency')) return [];
       const measured = measuredOf(now?.[figure.key]);
       const stored = measuredOf(baseline?.[figure.key]);
@@ -208,6 +212,21 @@ export class BaselineComparison {
       const isCompared = measured.length + stored.length > 0 || baseline === undefined || this.#limit.named.includes(figure.ratio);
       return isCompared ? [this.#compare(figure, measured, stored)] : [];
     });
+  }
+
+  /** The figures that the runs have, and that the baseline lacks because of its age. */
+  uncompared(): string[] {
+    const now = baselineOf(this.#runs, 'local');
+    return comparedFigures
+      .filter((figure) => this.#isTooOldFor(figure) && measuredOf(now?.[figure.key]).length > 0)
+      .map(({ ratio }) => ratio);
+  }
+
+  /** The releases without a downtime also measured no recovery while background latency was active. */
+  #isTooOldFor({ key }: ComparedFigure): boolean {
+    const { baseline } = this.#entry;
+    if (baseline === undefined || baseline.downtimeMs !== undefined) return false;
+    return key === 'downtimeMs' || (key === 'recoveryMs' && this.#runs.some(({ figures }) => figures.recovery.isBesideLatency === true));
   }
 
   /** Empty if every run is compared. */
@@ -233,7 +252,8 @@ export class BaselineComparison {
     const { cpuOfOthers = [], cpuWaiting = [] } = this.#entry.baseline ?? {};
     const cpuBefore = medianCpu(cpuOfOthers, cpuWaiting);
     const moreCpu = Math.max(0, (cpu?.others ?? 0) - (cpuBefore?.others ?? 0));
-    const allowedIfIdle = this.#comparesMedians ? median(stored) * this.#limit[ratio] : allowedOf(figure, groups, this.#limit[ratio]);
+    const ofSuite = this.#limit[ratio] ?? defaultRatios[ratio];
+    const allowedIfIdle = this.#comparesMedians ? median(stored) * ofSuite : allowedOf(figure, groups, ofSuite);
     const allowedValue = allowedIfIdle * (atLeast ? 1 : 1 + moreCpu);
     const [low, high] = [format(smallest(groups)), format(largest(groups))];
     const ratioNow = (measured ?? 0) / median(groups);

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { measureRun } from '../../run/record/figures.ts';
 import { faultReport, TestHistory } from './test-histories.ts';
 
-const measure = (history: TestHistory, faults = [faultReport('f1'), faultReport('f2')]) => measureRun(history.sorted(), faults, {}, 100);
+const measure = (history: TestHistory, faults = [faultReport('f1'), faultReport('f2')]) =>
+  measureRun({ history: history.sorted(), faults, results: {}, ratePerSecond: 100 });
 /** A load from 1 s to 10 s. */
 const load = () => new TestHistory().phase(0, 'set-up').phase(1000, 'safety').phase(10_000, 'heal');
 
@@ -77,7 +78,7 @@ describe('latency', () => {
 
   it('has no lower quartile for a closed loop, where each operation waits for the previous one', () => {
     const history = load().operation('get', 2000, 2010).sorted();
-    expect(measureRun(history, [], {}, 0)).toMatchObject({ latencyMs: null, p99Ms: 10 });
+    expect(measureRun({ history, faults: [], results: {}, ratePerSecond: 0 })).toMatchObject({ latencyMs: null, p99Ms: 10 });
   });
 });
 
@@ -140,10 +141,13 @@ describe('a harness that was late', () => {
 
 it('the figures name the rules that were evaluated', () => {
   const results = { 'raft-safety': { verdict: 'valid', findings: [], rules: { a: 3, b: 0 } } } as const;
-  expect(measureRun(load().sorted(), [], results, 100).rules).toEqual(['a']);
+  expect(measureRun({ history: load().sorted(), faults: [], results, ratePerSecond: 100 }).rules).toEqual(['a']);
 });
 
 it('does not take an operation that the workload calls read-only for the recovery', () => {
   const history = load().fault('f1', 2000, 3000).operation('cas', 3010, 3020).operation('put', 3500, 3600).sorted();
-  expect(measureRun(history, [faultReport('f1')], {}, 100, (f) => f === 'cas').recovery.longestMs).toBe(600);
+  expect(
+    measureRun({ history, faults: [faultReport('f1')], results: {}, ratePerSecond: 100, isReadOnly: (f) => f === 'cas' }).recovery
+      .longestMs,
+  ).toBe(600);
 });

@@ -25,6 +25,7 @@ import { describeGate, plural } from '../../report/index.ts';
 import { isPartOf, whyPartial } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { type BaselineEntries, baselineOf, readBaseline, writeBaseline } from './baseline.ts';
+import { DowntimeTally } from './downtime-tally.ts';
 import { FindingTally } from './finding-tally.ts';
 import { GoalTally, lacksOnlySharedGoals } from './goal-tally.ts';
 import { EntryLimits } from './limits.ts';
@@ -53,6 +54,7 @@ export class Gate {
   readonly #sometimes = new SometimesCounts();
   readonly #goals = new GoalTally();
   readonly #findings = new FindingTally();
+  readonly #downtime = new DowntimeTally();
   /** For each entry that has a run: whether all its runs were skipped. */
   readonly #isEntrySkipped = new Map<string, boolean>();
   #firstGoals: RunSummary['goals'];
@@ -131,6 +133,7 @@ export class Gate {
     // What only a planted bug reaches is not tested.
     if (expected === undefined) this.#sometimes.add(run);
     if (expected === undefined) this.#goals.add(run);
+    if (expected === undefined && !isSkipped(run)) this.#downtime.add(run);
     if (outcome === 'violation') {
       this.#violationCount += 1;
       if (this.#violations.length < NAMED_MAX) this.#violations.push(`${run.plan ?? 'the plan'} seed ${run.seed}`);
@@ -143,10 +146,17 @@ export class Gate {
   }
 
   /** What every reporter shows beside this outcome of the campaign. */
-  overview(outcome: Outcome): Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested'> {
+  overview(outcome: Outcome): Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested' | 'downtime' | 'unsentCount'> {
     const goals = this.#runCount === 1 ? this.#firstGoals : this.goals();
-    const notTested = outcome === 'pass' ? describeUntested(goals) : undefined;
-    return { ...this.#findings.result(), ...defined({ notTested }) };
+    const untested = [describeUntested(goals), this.#describeUncompared()].filter((text) => text !== undefined);
+    const notTested = outcome === 'pass' && untested.length > 0 ? untested.join('; ') : undefined;
+    return { ...this.#findings.result(), ...defined({ notTested }), ...this.#downtime.result(this.#runCount > 1) };
+  }
+
+  #describeUncompared(): string | undefined {
+    const figures = new Set([...this.#entries.values()].flatMap(({ limits }) => limits?.uncompared() ?? []));
+    if (figures.size === 0) return undefined;
+    return `${[...figures].join(' and ')} against the baseline, which an earlier release has measured (--update-baseline renews it)`;
   }
 
   /** First "no violation", which always applies, then expected violations: if one is missing, the other entries' limits mean little. */

@@ -10,7 +10,7 @@ import {
   type RunSummary,
   SometimesCounts,
 } from '../../core/index.ts';
-import { formatDuration, formatFigure, nameAssertions, plural } from '../../report/index.ts';
+import { describeOccasion, describeUnsent, formatDuration, formatFigure, nameAssertions, plural } from '../../report/index.ts';
 import { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from '../../run/index.ts';
 import { BaselineComparison } from './baseline.ts';
 
@@ -49,6 +49,11 @@ export class EntryLimits {
     return figures !== undefined && this.#eachRun.some((limit) => limit.isBrokenBy(figures));
   }
 
+  /** The figures that the runs have, and that their baseline lacks because of its age. */
+  uncompared(): string[] {
+    return this.#baseline?.uncompared() ?? [];
+  }
+
   results(): GateResult[] {
     const late =
       this.#lateMs === 0
@@ -63,7 +68,7 @@ export class EntryLimits {
   }
 }
 
-function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, recoveryMs, minOk }: GateLimits): WorstRun[] {
+function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, recoveryMs, downtimeMs, minOk }: GateLimits): WorstRun[] {
   const limits: WorstRun[] = [];
   if (availabilityDuringFaults !== undefined)
     limits.push(
@@ -74,6 +79,7 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         format: formatShare,
         whyUnmeasured: 'no operation began while a fault was active',
         measure: ({ duringFaults: { answered, asked } }) => (asked === 0 ? null : answered / asked),
+        detail: describeUnsent,
       }),
     );
   if (p99Ms !== undefined)
@@ -96,6 +102,7 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         format: formatTime,
         whyUnmeasured: 'no operation ended ok during faults',
         measure: ({ duringFaults }) => duringFaults.p99Ms,
+        detail: describeUnsent,
       }),
     );
   if (recoveryMs !== undefined)
@@ -109,6 +116,18 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         // A recovery that was cut short counts only if it had already exceeded the limit.
         measure: ({ recovery: { longestMs, cutShort } }) =>
           cutShort.longestMs !== null && cutShort.longestMs > Math.max(recoveryMs, longestMs ?? 0) ? cutShort.longestMs : longestMs,
+      }),
+    );
+  if (downtimeMs !== undefined)
+    limits.push(
+      new WorstRun({
+        limit: 'downtime',
+        allowed: downtimeMs,
+        atLeast: false,
+        format: formatTime,
+        whyUnmeasured: 'no write was sent',
+        measure: ({ downtime }) => downtime?.ms ?? null,
+        detail: ({ downtime }) => (downtime ? describeOccasion(downtime).trim() : undefined),
       }),
     );
   if (minOk !== undefined)
@@ -162,12 +181,15 @@ interface WorstRunOptions {
   readonly whyUnmeasured: string;
   /** Null if the run has nothing to measure. */
   readonly measure: (figures: RunFigures) => number | null;
+  /** What the note adds about the worst run. */
+  readonly detail?: (figures: RunFigures) => string | undefined;
 }
 
 interface Measured {
   readonly value: number;
   readonly seed: number;
   readonly cpu: CpuUse | undefined;
+  readonly detail: string | undefined;
 }
 
 /** A limit that each run must keep. The result reports the worst run. Only a run whose machine was not busy can fail it. */
@@ -204,7 +226,7 @@ class WorstRun {
     this.#measured += 1;
     const isWorse = (than: Measured | undefined): boolean =>
       than === undefined || (this.#options.atLeast ? value < than.value : value > than.value);
-    const measured = { value, seed, cpu: figures.cpu };
+    const measured = { value, seed, cpu: figures.cpu, detail: this.#options.detail?.(figures) };
     if (isWorse(this.#worst)) this.#worst = measured;
     if (isWorse(this.#worstIdle) && !isBusy(figures.cpu)) this.#worstIdle = measured;
   }
@@ -222,11 +244,11 @@ class WorstRun {
     if (this.#worst === undefined)
       return { ...base, state: 'unmeasured', measured: 'nothing', note: this.#runs === 0 ? 'no run finished' : whyUnmeasured };
     const failed = this.#worstIdle !== undefined && !this.#holds(this.#worstIdle.value) ? this.#worstIdle : undefined;
-    const { value, seed, cpu } = failed ?? this.#worst;
+    const { value, seed, cpu, detail = '' } = failed ?? this.#worst;
     const unmeasured = this.#runs - this.#measured;
     const partly = unmeasured === 0 ? '' : `, ${unmeasured} of ${this.#runs} runs had nothing to measure: ${whyUnmeasured}`;
     const stateIfMet: GateState = unmeasured > this.#runs * UNMEASURED_SHARE_MAX ? 'unmeasured' : 'met';
-    const note = `${this.#measured > 1 ? 'worst: ' : ''}seed ${seed}${partly}`;
+    const note = `${this.#measured > 1 ? 'worst: ' : ''}seed ${seed}${detail === '' ? '' : `, ${detail}`}${partly}`;
     const result = { ...base, measured: format(value), measuredValue: value };
     if (this.#holds(value)) return { ...result, state: stateIfMet, note };
     return {

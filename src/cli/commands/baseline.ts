@@ -17,7 +17,7 @@ export function baselineCommand(): Command {
     .addHelpText(
       'after',
       `
-For each entry of the suite, the file contains figures of the runs that passed: p99 latency, recovery time, successful operations, and
+For each entry of the suite, the file contains figures of the runs that passed: p99 latency, recovery time, downtime, successful operations, and
 availability during faults. Measure several runs: faultline run nightly.yaml --repeat 5, then faultline baseline baseline.json.`,
     )
     .action((file: string, folders: string[], flags: { readonly suite?: string; readonly results: string }) => {

@@ -300,7 +300,7 @@ function commandForLimit({ summary: { gate = [], runs, violated } }: CampaignDoc
 
 /** The overview of a campaign, and how far it went if it has passed. The leading findings of `shown` stand elsewhere. */
 export function testedBlocks(
-  summary: Pick<CampaignSummary, 'outcome' | 'goals' | 'findings' | 'unmatched' | 'notTested'>,
+  summary: Pick<CampaignSummary, 'outcome' | 'goals' | 'findings' | 'unmatched' | 'notTested' | 'downtime' | 'unsentCount'>,
   faults: readonly FaultReport[],
   options: TerminalOptions,
   shown: readonly RunSummary[] = [],

@@ -14,6 +14,7 @@ export function overviewBlocks(rows: readonly OverviewRow[], { verbose = false }
         'notes',
         itemsOf(lines).flatMap((item) => labeled(label, [item])),
       );
+    if (label === 'downtime') return block('downtime', labeled(label, lines));
     if (label === 'known' || label === 'may hide') return block('known', labeled(label, lines));
     if (label === 'to accept') {
       return block(

@@ -1,6 +1,16 @@
-/** Runs of single scenarios as a list of test cases: a sign, the name, the time, and the reason unless it passed. */
+/** Runs of single scenarios as a list of test cases: a sign, the name, the time, and the downtime of a pass or the reason of anything else. */
 import type { RunSummary } from '../../core/index.ts';
-import { describeScenarioRun, formatSeconds, nameScenarioEntry, oneLine, type RunState, readable, stateOfRun } from '../words/index.ts';
+import {
+  describeScenarioRun,
+  downtimeOfRun,
+  formatDowntime,
+  formatSeconds,
+  nameScenarioEntry,
+  oneLine,
+  type RunState,
+  readable,
+  stateOfRun,
+} from '../words/index.ts';
 import { colorsOf, type TerminalOptions } from './progress.ts';
 
 /** What is known of a run before it begins. */
@@ -32,7 +42,12 @@ export function scenarioLineFormat(all: readonly Listed[], options: TerminalOpti
     const state = stateOfRun(run);
     const { sign, color } = marks[state];
     const time = state === 'skipped' || run.durationMs === undefined ? '' : formatSeconds(run.durationMs, 1);
-    const reason = readable(oneLine(describeScenarioRun(run)));
+    const downtime = state === 'pass' ? downtimeOfRun(run) : undefined;
+    const texts = [
+      readable(oneLine(describeScenarioRun(run))),
+      downtime === undefined ? '' : colors.dim(`downtime ${formatDowntime(downtime)}`),
+    ];
+    const reason = texts.filter((text) => text !== '').join('; ');
     return `${colors[color](sign)} ${nameOf(run).padEnd(width)}  ${time.padStart(TIME_WIDTH)}  ${reason}`.trimEnd();
   };
 }

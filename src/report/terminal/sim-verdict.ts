@@ -41,7 +41,7 @@ export interface OtherViolation {
 }
 
 /** The result of a campaign in the simulation: counts, and the first seed that failed. */
-export interface CampaignReport extends Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested'> {
+export interface CampaignReport extends Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested' | 'downtime' | 'unsentCount'> {
   readonly outcome: CampaignSummary['outcome'];
   readonly violated?: NonNullable<CampaignSummary['violated']>;
   /** The result for each limit of the suite, if it has any. */

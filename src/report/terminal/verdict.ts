@@ -15,6 +15,7 @@ import {
   causeOfFailure,
   countFaultStates,
   countRules,
+  describeDowntime,
   describeDuration,
   describeFailedScenarios,
   describeFaultStates,
@@ -23,6 +24,7 @@ import {
   describeRules,
   describeStarvation,
   describeUnchecked,
+  downtimeOfRun,
   explainOutcome,
   levelLines,
   nameRun,
@@ -65,7 +67,9 @@ export function formatRunLine(verdict: RunVerdict, options: TerminalOptions = {}
   const colors = colorsOf(options);
   const name = readable(nameRun(verdict));
   if (verdict.expected === true) return `${paintOutcome('pass', colors, 'EXPECTED')}  ${name}: the expected bug was found`;
-  return `${outcomeWord(verdict, colors)}  ${name}: ${readable(explainOutcome(verdict).headline)}`;
+  const downtime = verdict.outcome === 'violation' ? undefined : downtimeOfRun(verdict);
+  const suffix = downtime === undefined ? '' : colors.dim(`; downtime ${readable(describeDowntime(downtime))}`);
+  return `${outcomeWord(verdict, colors)}  ${name}: ${readable(explainOutcome(verdict).headline)}${suffix}`;
 }
 
 function outcomeWord(verdict: RunVerdict, colors: Colors): string {

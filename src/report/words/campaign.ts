@@ -308,6 +308,7 @@ const limitNames: Readonly<Record<GateLimitName, string>> = {
   p99: 'p99 latency',
   'p99-during-faults': 'p99 latency during faults',
   recovery: 'recovery time',
+  downtime: 'downtime',
   'min-ok': 'operations ok',
   figure: 'figure',
   'coverage-rules': 'rules checked',
@@ -316,6 +317,7 @@ const limitNames: Readonly<Record<GateLimitName, string>> = {
   'baseline-latency': 'latency against the baseline',
   'baseline-p99': 'p99 latency against the baseline',
   'baseline-recovery': 'recovery time against the baseline',
+  'baseline-downtime': 'downtime against the baseline',
   'baseline-ok': 'operations ok against the baseline',
   'baseline-availability': 'availability during faults against the baseline',
 };

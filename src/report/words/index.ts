@@ -4,6 +4,7 @@ export { brief, capitalize, readable, readableJson } from '../../core/index.ts';
 export * from './bugs.ts';
 export * from './campaign.ts';
 export * from './crash-search.ts';
+export * from './downtime.ts';
 export * from './faults.ts';
 export * from './next-steps.ts';
 export * from './outcome.ts';

@@ -1,6 +1,7 @@
-/** What every output says about a run or a campaign besides its outcome: each distinct finding, and what was not tested. */
+/** What every output says about a run or a campaign besides its outcome: each distinct finding, what was not tested, and the downtime. */
 import {
   type CampaignFinding,
+  type CampaignSummary,
   type DistinctFinding,
   defined,
   describeUntested,
@@ -12,6 +13,7 @@ import {
   type RunSummary,
 } from '../../core/index.ts';
 import { nameRun } from './campaign.ts';
+import { describeDowntime, describeExcused, describeUnsent } from './downtime.ts';
 
 type Listed = DistinctFinding & Partial<CampaignFinding>;
 
@@ -20,6 +22,8 @@ export interface Overview {
   readonly findings?: readonly Listed[] | undefined;
   readonly unmatched?: readonly KnownFinding[] | undefined;
   readonly notTested?: string | undefined;
+  readonly downtime?: CampaignSummary['downtime'] | undefined;
+  readonly unsentCount?: number | undefined;
 }
 
 export interface OverviewRow {
@@ -27,11 +31,13 @@ export interface OverviewRow {
   readonly lines: readonly string[];
 }
 
-export function overviewOfRun({ outcome, findings, unmatched, goals, expected, expectsOther }: RunSummary): Overview {
+export function overviewOfRun({ outcome, findings, unmatched, goals, expected, expectsOther, figures }: RunSummary): Overview {
   return {
     findings: findings?.map((finding) => ({ ...finding, ...defined({ expected, expectsOther }) })),
     unmatched,
     notTested: outcome === 'pass' ? describeUntested(goals) : undefined,
+    downtime: figures?.downtime ?? undefined,
+    unsentCount: figures?.unsentCount,
   };
 }
 
@@ -48,8 +54,17 @@ export function overviewRows(overview: Overview, isShown: (finding: Listed) => b
     { label: 'expected', lines: findings.filter(({ expected }) => expected === true).map(describe) },
     { label: 'not seen', lines: unmatched.map((entry) => `the known finding { ${formatFields(entry)} }`) },
     { label: 'not tested', lines: notTested === undefined ? [] : [notTested] },
+    { label: 'downtime', lines: downtimeLines(overview) },
   ];
   return rows.filter(({ lines }) => lines.length > 0);
+}
+
+function downtimeLines({ downtime, unsentCount = 0 }: Overview): string[] {
+  if (downtime === undefined) return [];
+  const longest = `${describeDowntime(downtime)}${downtime.run === undefined ? '' : ` (the longest, of ${nameRun(downtime.run)})`}`;
+  const unsent = describeUnsent({ unsentCount });
+  const ofAllRuns = downtime.run === undefined ? unsent : unsent && `in all runs, ${unsent}`;
+  return [longest, describeExcused(downtime), ofAllRuns].filter((line) => line !== undefined);
 }
 
 /** A node with a known crash is started again. An entry for its missing answers would then only hide another bug. */

@@ -14,9 +14,9 @@ import {
   openGoals,
   type Span,
   type Starvation,
+  withoutOverlaps,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
-import { withoutOverlaps } from '../record/figures.ts';
 import { withoutExcused } from './discount.ts';
 
 const ADVICE = 'Give the run a quieter machine, or lower --jobs';

@@ -185,6 +185,7 @@ export class ClientThread {
   #busy = false;
   readonly #whenIdle: (() => void)[] = [];
   #stopCount = 0;
+  #stoppedAtMs: Ms = 0;
   #setAttemptTimeout: ((timeoutMs: Ms) => void) | undefined;
 
   constructor(options: ThreadOptions) {
@@ -193,6 +194,11 @@ export class ClientThread {
     this.#router = options.mayDiscover === true ? undefined : 'thread';
     this.home = homeOf(options.thread, options.nodes);
     this.#source = openLoad({ ...options, lastSeen: (key) => this.#lastSeen.get(key), memory: () => this.#memory });
+  }
+
+  /** How many operations of the load it has skipped while it waited for answers. Not a whole number. */
+  get unsentCount(): number {
+    return this.#source.unsentCount;
   }
 
   /** Performs the load of the plan until `stop` or the end of its script. The safety phase begins now. */
@@ -205,7 +211,7 @@ export class ClientThread {
   /** Goes on with the load after `stop`. */
   resume(): void {
     this.#generating = true;
-    this.#source.ended(this.#options.clock.now());
+    this.#source.ended(this.#options.clock.now(), 0);
     this.#waitForNext();
   }
 
@@ -213,6 +219,7 @@ export class ClientThread {
   stop(idle: () => void): void {
     this.#generating = false;
     this.#stopCount += 1;
+    this.#stoppedAtMs = this.#options.clock.now();
     if (this.#busy) this.#whenIdle.push(idle);
     else idle();
   }
@@ -273,16 +280,18 @@ export class ClientThread {
     clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => {
       if (!isCurrent()) return;
       const operation = this.#source.take();
+      let sentAtMs = 0;
       const completed: Completed = (completion) => {
         if (role !== undefined) keyPool?.completed(operation, completion, revealed(workload, operation, completion));
         else keyPool?.noteWrite(operation, completion);
         sharedKeys?.completed(operation, completion);
         readBack?.note(operation);
-        this.#source.ended(clock.now());
+        this.#source.ended(clock.now(), (isCurrent() ? clock.now() : this.#stoppedAtMs) - sentAtMs);
         if (isCurrent()) this.#waitForNext();
       };
       this.#whenClear(operation, isCurrent, () => {
         this.sentCount += 1;
+        sentAtMs = clock.now();
         readBack?.note(operation);
         this.#run(operation, undefined, false, completed, role);
       });

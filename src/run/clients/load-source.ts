@@ -23,8 +23,10 @@ export interface LoadSource {
   /** When the next operation is due; a time in the past means now. Undefined if there are no more operations. */
   nextAtMs(): Ms | undefined;
   take(): Operation;
-  /** Called when the operation that was taken has ended. */
-  ended(nowMs: Ms): void;
+  /** Called when the operation that was taken has ended. The client has waited `waitedMs` for it while the load ran. */
+  ended(nowMs: Ms, waitedMs: Ms): void;
+  /** How many operations were due, and were skipped because of such waits. Not a whole number. */
+  readonly unsentCount: number;
 }
 
 interface LoadOptions {
@@ -48,6 +50,7 @@ export function openLoad(options: LoadOptions): LoadSource {
 }
 
 class DrawnLoad implements LoadSource {
+  unsentCount = 0;
   readonly #options: LoadOptions;
   #ordinal = 0;
   #begunAtMs: Ms = 0;
@@ -82,11 +85,14 @@ class DrawnLoad implements LoadSource {
     return drawOperation(workload, again, key);
   }
 
-  ended(nowMs: Ms): void {
+  ended(nowMs: Ms, waitedMs: Ms): void {
     const { seed, thread } = this.#options;
-    const gap = this.#gap() * (0.5 + drawUnit(seed, 'gap', thread, this.#ordinal));
+    const meanGap = this.#gap();
+    const gap = meanGap * (0.5 + drawUnit(seed, 'gap', thread, this.#ordinal));
+    const dueMs = this.#after(this.#nextAtMs, gap);
     // A client that is more than one gap behind skips what it missed. Otherwise an outage would end in a burst.
-    this.#nextAtMs = Math.max(this.#after(this.#nextAtMs, gap), nowMs - gap);
+    this.#nextAtMs = Math.max(dueMs, nowMs - gap);
+    if (meanGap > 0) this.unsentCount += Math.min(this.#nextAtMs - dueMs, waitedMs) / meanGap;
   }
 
   /** The time when this much of a gap has passed. In a busy time, it passes faster. */
@@ -115,6 +121,7 @@ class DrawnLoad implements LoadSource {
 
 /** Performs the operations of the script: nothing is drawn, and no operation depends on what the client saw. */
 class ScriptedLoad implements LoadSource {
+  readonly unsentCount = 0;
   readonly #script: readonly { readonly atMs: Ms; readonly operation: Operation }[];
   #begunAtMs: Ms = 0;
   #next = 0;

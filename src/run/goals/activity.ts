@@ -174,6 +174,13 @@ export class Activity implements NodeActivity {
     this.#startedAtMs.set(node, nowMs);
   }
 
+  /** Many applications answer any exception with a 400. So a status counts as their own no only if it also came without a fault. */
+  isOwnRefusal(f: string, error: string): boolean {
+    const { plan, errors } = this.#options;
+    const isNewStatus = error.startsWith('http-') && this.errorsBeforeFaults.get(f)?.has(error) !== true;
+    return isAnswer(error, errors) && !(plan.workload.invariants !== undefined && isNewStatus);
+  }
+
   lacksProgress(node: NodeId): boolean {
     return this.awaitingRecovery.has(node) && this.#catchUp.isBehind(node);
   }

@@ -22,7 +22,6 @@ import {
 import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
-import { clientRulesOf } from '../clients/service-clients.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
 import { convergenceBound } from './core-phase.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
@@ -66,7 +65,7 @@ export class FinalChecks {
 
   constructor(options: FinalChecksOptions) {
     this.#options = options;
-    this.#probes = new WriteProbes({ ...options, clock: options.cluster.clock, errors: clientRulesOf(options.system).errors });
+    this.#probes = new WriteProbes({ ...options, clock: options.cluster.clock });
   }
 
   /**

@@ -7,7 +7,6 @@ import {
   type Clock,
   type Completion,
   Deadline,
-  type ErrorMeaning,
   type Finding,
   forAll,
   type Goal,
@@ -21,7 +20,7 @@ import {
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
-import { type Activity, isAnswer } from '../goals/activity.ts';
+import type { Activity } from '../goals/activity.ts';
 import { isUnanswered } from '../goals/application-goals.ts';
 import { goal } from '../goals/goal.ts';
 import { lastingServicesOf, nameOf } from '../goals/places.ts';
@@ -70,7 +69,6 @@ interface ProbesOptions {
   readonly threads: readonly ClientThread[];
   readonly activity: Activity;
   readonly clock: Clock;
-  readonly errors: Readonly<Record<string, ErrorMeaning>>;
   isOver(): boolean;
 }
 
@@ -196,12 +194,8 @@ export class WriteProbes {
     return (activity.unanswered.get(f)?.get(node) ?? 0) > activity.lastFaultEndMs;
   }
 
-  /** Many applications answer any exception with a 400. So a status counts as their own no only if it also came without a fault. */
-  #isDeclined(owed: Owed, error: string): boolean {
-    const { plan, errors } = this.#options;
-    const isNewStatus = error.startsWith('http-') && !this.#cameBeforeFaults(owed, error);
-    if (plan.workload.invariants !== undefined && isNewStatus) return false;
-    return isAnswer(error, errors) && (owed.mustStay || error !== 'not-leader');
+  #isDeclined({ f, mustStay }: Owed, error: string): boolean {
+    return this.#options.activity.isOwnRefusal(f, error) && (mustStay || error !== 'not-leader');
   }
 
   #cameBeforeFaults({ f }: Owed, error: string): boolean {

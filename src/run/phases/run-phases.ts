@@ -21,6 +21,7 @@ import {
   momentOfStrike,
   type NodeId,
   type PhaseName,
+  type Plan,
   readsStatus,
   requiredScriptOf,
   type ScenarioResult,
@@ -40,6 +41,8 @@ import { Activity } from '../goals/activity.ts';
 import type { LoadCounts } from '../goals/load-counts.ts';
 import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
+import { hadEffect, type ServiceRecord } from '../record/figures.ts';
+import { timesWithoutLoad, timesWithoutMajority } from '../record/lost-majority.ts';
 import {
   awaitConvergence,
   checkCoreAvailability,
@@ -88,6 +91,7 @@ export interface RunPhasesResult {
   readonly unclearExit?: string;
   /** From the start of the load until its last stop. Absent if it never began. */
   readonly load?: Span;
+  readonly service?: ServiceRecord;
   /** The harness failed. */
   readonly broken?: Error;
   readonly interrupted?: string;
@@ -177,6 +181,7 @@ class Phases implements RunPhases {
   readonly #nemesis: Nemesis;
   readonly #threads: ReturnType<typeof openThreads>;
   readonly #readBack: ReadBack;
+  readonly #activity: Activity;
   readonly #watch: NodeWatch;
   readonly #outages: Outages;
   readonly #evidence: LivenessEvidence = {};
@@ -217,6 +222,7 @@ class Phases implements RunPhases {
       whoServes,
     });
     const activity = this.#watchActivity();
+    this.#activity = activity;
     this.#evidence.hasAnswered = (node) => activity.hasAnswered(node);
     this.#readBack = new ReadBack(plan, options.workload, cluster.clock);
     this.#threads = openThreads({
@@ -617,10 +623,26 @@ class Phases implements RunPhases {
       goals: [...ofScenarios.goals, ...writeGoals(evidence.writes ?? [], plan)],
       scenarios: ofScenarios.results,
       deaths: this.#watch.deaths,
+      service: this.#serviceRecord(plan, faults),
       ...defined({ load: this.#load(), unclearExit: this.#watch.unclearExit }),
       remarks: [...livenessRemarks(evidence), ...ofScenarios.remarks, ...remarks],
       ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
     });
+  }
+
+  #serviceRecord(plan: Plan, faults: readonly FaultReport[]): ServiceRecord {
+    const ofLoad = faults.filter((fault) => hadEffect(fault) && fault.ofCore !== true);
+    const unable = timesWithoutMajority(plan, this.#options.system, ofLoad);
+    const hasRate = plan.load.ratePerSecond > 0 && plan.load.script === undefined;
+    return {
+      excuses: {
+        ...(plan.system.services === undefined ? { withoutMajority: unable } : { withoutService: unable }),
+        known: [],
+        ofHarness: timesWithoutLoad(plan, ofLoad),
+      },
+      isDeclined: (f, error) => error !== 'not-leader' && this.#activity.isOwnRefusal(f, error),
+      unsentCount: hasRate ? Math.round(this.#threads.reduce((sum, thread) => sum + thread.unsentCount, 0)) : undefined,
+    };
   }
 
   #load(): Span | undefined {

@@ -2,6 +2,7 @@ import {
   type CheckerResult,
   type ClientEvent,
   type CpuUse,
+  defined,
   type FaultReport,
   firstAtOrAfter,
   firstIndex,
@@ -15,9 +16,14 @@ import {
   type Ms,
   type RunFigures,
   roundMs,
+  type ScenarioFigures,
+  type ScenarioResult,
   type Span,
+  timeWithin,
+  withoutOverlaps,
 } from '../../core/index.ts';
 import { evaluatedRules, formatCount, formatMs } from '../../report/index.ts';
+import { downtimeOf, type Excuses, findOutages, longestOutageIn, type WriteRules } from './downtime.ts';
 
 /** A quantile uses at most this many latencies. */
 const SAMPLES_MAX = 2_000_000;
@@ -32,22 +38,36 @@ const untilLoad: readonly Json[] = ['set-up', 'safety'];
 /** Whether an operation with this argument only reads. It then does not show a recovery. */
 export type IsReadOnly = (f: string, value: Json) => boolean;
 
+/** What only the run itself knew about its load. */
+export interface ServiceRecord extends Pick<WriteRules, 'isDeclined'> {
+  readonly excuses: Excuses;
+  readonly unsentCount: number | undefined;
+}
+
+export interface MeasuredRun {
+  readonly history: readonly HistoryEvent[];
+  readonly faults: readonly FaultReport[];
+  readonly results: Readonly<Record<string, CheckerResult>>;
+  /** The rate of the load; 0 means a closed loop. */
+  readonly ratePerSecond: number;
+  readonly isReadOnly?: IsReadOnly | undefined;
+  /** Latencies are those at the rate, so they leave out these times. */
+  readonly atFullSpeed?: readonly Span[] | undefined;
+  /** The ids of the faults that are background latency. */
+  readonly background?: ReadonlySet<string>;
+  readonly scenarios?: readonly ScenarioResult[] | undefined;
+  /** Absent: the downtime is not measured. */
+  readonly service?: ServiceRecord | undefined;
+}
+
 /**
  * What a gate measures of a run, from its history. Operations that were under way while the harness itself was late are left out of latency
- * and availability, and such time is left out of recovery: the delay may be the harness's or the system's. A fault that was `missing` or
- * `idle` does not count as a period under faults. `ratePerSecond` is the rate of the load; 0 means a closed loop. Latencies are
- * those at that rate, so they leave out the times `atFullSpeed`.
+ * and availability, and such time is left out of recovery and downtime: the delay may be the harness's or the system's. A fault that was
+ * `missing` or `idle` does not count as a period under faults.
  */
-export function measureRun(
-  history: Iterable<HistoryEvent>,
-  faults: readonly FaultReport[],
-  results: Readonly<Record<string, CheckerResult>>,
-  ratePerSecond: number,
-  isReadOnly?: IsReadOnly,
-  atFullSpeed: readonly Span[] = [],
-): RunFigures {
-  const atWork = new Set(faults.filter(({ state }) => state === 'in-force' || state === 'merged').map(({ id }) => id));
-  const load = readLoad(history, atWork, isReadOnly);
+export function measureRun(run: MeasuredRun): RunFigures {
+  const { results, ratePerSecond, atFullSpeed = [] } = run;
+  const load = readLoad(run);
   const kept = load.operations.filter(({ fromMs, toMs }) => !overlapsAny({ fromMs, toMs: toMs ?? load.span.toMs }, load.lags));
   const underFaults = kept.filter(({ underFault }) => underFault);
   const disturbed = withRecovery(load);
@@ -67,10 +87,44 @@ export function measureRun(
     p99Ms: quantile(outside, 0.99),
     overallP99Ms: quantile([...outside, ...during], 0.99),
     latencyMs: ratePerSecond === 0 ? null : lowerQuartile([...outside, ...during]),
-    recovery: recoveryOf(load),
+    ...measureService(run, load),
     rules: [...(evaluatedRules(results) ?? [])].flatMap(([rule, count]) => (count > 0 ? [rule] : [])),
     lag: { ms: roundMs(lagWithin(load.span, load.lags)), operations: load.operations.length - kept.length },
   };
+}
+
+export function hadEffect({ state }: FaultReport): boolean {
+  return state === 'in-force' || state === 'merged';
+}
+
+/** Recovery and downtime, for the run and for each of its scenarios. */
+function measureService(run: MeasuredRun, load: Load): Pick<RunFigures, 'recovery' | 'downtime' | 'scenarios' | 'unsentCount'> {
+  const { history, faults, service, background = new Set(), scenarios = [] } = run;
+  const recoveries = findRecoveries(load, service?.excuses.known ?? []);
+  const isBesideLatency = faults.some((fault) => hadEffect(fault) && background.has(fault.id));
+  const recovery = { ...summarizeRecoveries(recoveries), ...(isBesideLatency && { isBesideLatency }) };
+  if (service === undefined) return { recovery };
+
+  const excuses = { ...service.excuses, ofHarness: [...(service.excuses.ofHarness ?? []), ...load.lags] };
+  const outages = findOutages(history, { isWrite: (f, value) => isWrite(run, f, value), isDeclined: service.isDeclined }, excuses);
+  const ofScenario = ({ scenario, place, spans }: ScenarioResult): ScenarioFigures => {
+    const outage = longestOutageIn(outages, spans);
+    const own = recoveries.filter(({ fromMs }) => spans.some((span) => span.fromMs <= fromMs && fromMs <= span.toMs));
+    const downtimeMs = outage === undefined ? null : roundMs(outage.ms);
+    return { scenario, ...defined({ place }), downtimeMs, recoveryMs: summarizeRecoveries(own).longestMs };
+  };
+  const played = scenarios.filter(({ spans }) => spans.length > 0);
+  const striking = faults.filter((fault) => hadEffect(fault) && !background.has(fault.id));
+  return {
+    recovery,
+    downtime: downtimeOf(outages, { excuses, scenarios: played, faults: striking }) ?? null,
+    ...(played.length > 0 && { scenarios: played.map(ofScenario) }),
+    ...defined({ unsentCount: service.unsentCount }),
+  };
+}
+
+function isWrite({ isReadOnly }: MeasuredRun, f: string, value: Json): boolean {
+  return !readKinds.has(f) && isReadOnly?.(f, value) !== true;
 }
 
 /** Reads and writes have the same weight, however many there are of each: a system may become slower at only one of them. */
@@ -103,16 +157,21 @@ interface Load {
   readonly operations: readonly LoadOperation[];
   /** The periods during which at least one fault was at work. */
   readonly stretches: readonly Span[];
+  /** The same without background latency. */
+  readonly strikes: readonly Span[];
   readonly writesAtMs: readonly Ms[];
   readonly lags: readonly Span[];
 }
 
-function readLoad(history: Iterable<HistoryEvent>, atWork: ReadonlySet<string>, isReadOnly?: IsReadOnly): Load {
+function readLoad(run: MeasuredRun): Load {
+  const { history, faults, background } = run;
+  const atWork = new Set(faults.filter(hadEffect).map(({ id }) => id));
   const operations: LoadOperation[] = [];
   const open = new Map<number, LoadOperation>();
   const writesAtMs: Ms[] = [];
   const lags: Span[] = [];
   const stretches = openSpans();
+  const strikes = openSpans();
   let beganMs: Ms | undefined;
   let endedMs: Ms | undefined;
   let nowMs = 0;
@@ -125,23 +184,30 @@ function readLoad(history: Iterable<HistoryEvent>, atWork: ReadonlySet<string>, 
       if (event.f === 'phase' && name === 'safety') beganMs ??= nowMs;
       if (event.f === 'phase' && name !== undefined && !untilLoad.includes(name)) endedMs ??= nowMs;
       if (event.f === 'lag' && typeof fromMs === 'number' && typeof toMs === 'number') lags.push({ fromMs, toMs });
-      if (event.f === 'fault-begin' && atWork.has(String(id))) stretches.begin(String(id), nowMs);
-      if (event.f === 'fault-end') stretches.end(String(id), nowMs);
+      if (atWork.has(String(id))) fault(event.f, String(id));
     }
   }
   return {
     span: { fromMs: beganMs ?? 0, toMs: endedMs ?? nowMs },
     operations,
     stretches: stretches.finish(nowMs),
+    strikes: strikes.finish(nowMs),
     writesAtMs,
     lags: withoutOverlaps(lags),
   };
 
+  function fault(name: string, id: string): void {
+    for (const spans of background?.has(id) === true ? [stretches] : [stretches, strikes]) {
+      if (name === 'fault-begin') spans.begin(id, nowMs);
+      if (name === 'fault-end') spans.end(id, nowMs);
+    }
+  }
+
   function client({ type, process, f, value, error }: ClientEvent): void {
     if (type === 'invoke') {
       if (beganMs === undefined || endedMs !== undefined) return void open.delete(process);
-      const isWrite = !readKinds.has(f) && isReadOnly?.(f, value) !== true;
-      const operation: LoadOperation = { f, isWrite, fromMs: nowMs, underFault: stretches.isOpen(), ended: 'unanswered' };
+      const underFault = stretches.isOpen();
+      const operation: LoadOperation = { f, isWrite: isWrite(run, f, value), fromMs: nowMs, underFault, ended: 'unanswered' };
       operations.push(operation);
       open.set(process, operation);
       return;
@@ -167,20 +233,33 @@ function withRecovery({ span, stretches, writesAtMs }: Load): Span[] {
   });
 }
 
-/** If the first write came only after the next fault had begun, or after the load, the recovery is cut short: its time is a lower bound. */
-function recoveryOf({ span, stretches, writesAtMs, lags }: Load): RunFigures['recovery'] {
-  const complete: Ms[] = [];
-  const cut: Ms[] = [];
-  for (const [i, { toMs: fromMs }] of stretches.entries()) {
-    if (fromMs >= span.toMs) continue;
-    const untilMs = Math.min(stretches[i + 1]?.fromMs ?? span.toMs, span.toMs);
+interface Recovery {
+  /** When the faults ended. */
+  readonly fromMs: Ms;
+  readonly ms: Ms;
+  /** The next fault began, or the load ended, before the first write. So `ms` is a lower bound. */
+  readonly isCutShort: boolean;
+}
+
+/** A wait for a known hang or crash to be repaired is no recovery. */
+function findRecoveries({ span, strikes, writesAtMs, lags }: Load, known: readonly Span[]): Recovery[] {
+  const ofKnown = withoutOverlaps(known);
+  return strikes.flatMap(({ toMs: fromMs }, i): Recovery[] => {
+    if (fromMs >= span.toMs) return [];
+    const untilMs = Math.min(strikes[i + 1]?.fromMs ?? span.toMs, span.toMs);
     const writeMs = firstAtOrAfter(writesAtMs, fromMs);
     const toMs = writeMs === undefined || writeMs > untilMs ? untilMs : writeMs;
-    const lagMs = lagWithin({ fromMs, toMs }, lags);
+    const lagMs = timeWithin({ fromMs, toMs }, lags);
     // The harness was late during the whole recovery, so nothing was measured.
-    if (lagMs > 0 && toMs - fromMs <= lagMs) continue;
-    (toMs === writeMs ? complete : cut).push(roundMs(toMs - fromMs - lagMs));
-  }
+    if (lagMs > 0 && toMs - fromMs <= lagMs) return [];
+    if (timeWithin({ fromMs, toMs }, ofKnown) > 0) return [];
+    return [{ fromMs, ms: roundMs(toMs - fromMs - lagMs), isCutShort: toMs !== writeMs }];
+  });
+}
+
+function summarizeRecoveries(recoveries: readonly Recovery[]): RunFigures['recovery'] {
+  const complete = recoveries.filter(({ isCutShort }) => !isCutShort).map(({ ms }) => ms);
+  const cut = recoveries.filter(({ isCutShort }) => isCutShort).map(({ ms }) => ms);
   return {
     longestMs: largest(complete),
     count: complete.length,
@@ -197,16 +276,6 @@ function quantile(operations: readonly EndedOk[], share: number): Ms | null {
   if (operations.length === 0) return null;
   const sorted = Float64Array.from(operations.slice(0, SAMPLES_MAX), ({ ms }) => ms).sort();
   return roundMs(sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0);
-}
-
-/** Sorts lags by start and removes overlaps. Each lag was recorded when it was over. */
-export function withoutOverlaps(lags: readonly Span[]): Span[] {
-  const spans: Span[] = [];
-  for (const { fromMs, toMs } of [...lags].sort((a, b) => a.fromMs - b.fromMs)) {
-    const begin = Math.max(fromMs, spans.at(-1)?.toMs ?? fromMs);
-    if (toMs > begin) spans.push({ fromMs: begin, toMs });
-  }
-  return spans;
 }
 
 /** Whether `span` overlaps one of `others`, which are sorted and do not overlap. */

@@ -247,6 +247,7 @@ export class RunRecord {
       const verdict = buildVerdict({
         ...{ plan, startedAt: this.#startedAt, history: this.history, faults, goals: this.#goals, remarks, ...ended },
         scenarios: this.#scenarios,
+        service: outcome.service,
         statuses: this.statuses,
         isDurabilityAssumed: system !== undefined && isDurabilityAssumed(system, plan),
         ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),

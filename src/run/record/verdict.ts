@@ -8,6 +8,7 @@ import {
   type FaultReport,
   type Finding,
   type HistoryEvent,
+  isBackgroundLatency,
   isClientEvent,
   isJsonObject,
   isKnown,
@@ -43,7 +44,7 @@ import { checkerFigures, describeStarvation, explainOutcome } from '../../report
 import { fullSpeed } from '../../scenarios/index.ts';
 import { excuseStarvation } from '../checks/starvation.ts';
 import { epochNameOf } from '../plan/systems.ts';
-import { type IsReadOnly, measureRun } from './figures.ts';
+import { type IsReadOnly, measureRun, type ServiceRecord } from './figures.ts';
 import { nextStepsOf } from './next-steps.ts';
 
 interface VerdictInput {
@@ -59,6 +60,9 @@ interface VerdictInput {
   readonly history: readonly HistoryEvent[];
   readonly faults: readonly FaultReport[];
   readonly isReadOnly?: IsReadOnly;
+  readonly service?: ServiceRecord | undefined;
+  /** Those of a run that is checked again. */
+  readonly earlierFigures?: RunFigures | undefined;
   readonly goals?: RunSummary['goals'] | undefined;
   readonly scenarios?: RunSummary['scenarios'] | undefined;
   readonly statuses?: StatusLog;
@@ -160,12 +164,21 @@ function listFindings(results: Results, outcome: Outcome, { plan, faults }: Verd
   return { ...(findings.length > 0 && { findings }), ...(unmatched.length > 0 && { unmatched }) };
 }
 
-function figuresOf({ plan, history, faults, cpu, isReadOnly, scenarios = [] }: VerdictInput, results: VerdictInput['results']): RunFigures {
+function figuresOf(input: VerdictInput, results: VerdictInput['results']): RunFigures {
+  const { plan, cpu, scenarios = [], earlierFigures } = input;
   const liftsRate = plan.aims?.allowsFullSpeed === true && plan.aims.only === undefined;
   const atFullSpeed = liftsRate ? scenarios.find(({ scenario }) => scenario === fullSpeed.name)?.spans : undefined;
-  const figures = measureRun(history, faults, results, plan.load.ratePerSecond, isReadOnly, atFullSpeed);
+  const background = new Set(plan.faults.filter(isBackgroundLatency).map(({ id }) => id));
+  const figures = measureRun({ ...input, results, ratePerSecond: plan.load.ratePerSecond, atFullSpeed, background });
   const ofCheckers = checkerFigures(results);
-  return { ...figures, ...defined({ cpu }), ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }) };
+  return { ...figures, ...keptOf(earlierFigures), ...defined({ cpu }), ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }) };
+}
+
+/** The figures that need more than the files of a run. */
+function keptOf(earlier: RunFigures | undefined): Partial<RunFigures> {
+  if (earlier?.downtime === undefined) return {};
+  const { recovery, downtime, scenarios, unsentCount } = earlier;
+  return { recovery, downtime, ...defined({ scenarios, unsentCount }) };
 }
 
 /** The JSON document for several runs. `unfinished`: outcomes for planned runs that were not carried out. */

@@ -84,6 +84,7 @@ function figures({ before, after, verdicts: [a, b] }: Comparison): VNode {
     row('fail', before.ops?.fail, after.ops?.fail),
     row('unknown', before.ops?.info, after.ops?.info),
     row('ok during faults', a?.okDuringFaults, b?.okDuringFaults),
+    row('downtime', a?.downtimeMs, b?.downtimeMs, formatMs),
     row('longest time without an ok', a?.longestGapMs, b?.longestGapMs, formatMs),
     row('faults', a?.faults.length, b?.faults.length),
     row('faults that took effect', inForce(a), inForce(b)),

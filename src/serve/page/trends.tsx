@@ -14,11 +14,12 @@ const metrics = [
   { name: 'duration', of: ({ durationMs }: ListedRun) => durationMs, format: formatDuration },
   { name: 'operations', of: ({ ops }: ListedRun) => ops && ops.ok + ops.fail + ops.info, format: formatCount },
   { name: 'p99', of: ({ p99 }: ListedRun) => p99?.ms, format: formatMs },
+  { name: 'downtime', of: ({ downtimeMs }: ListedRun) => downtimeMs, format: formatMs },
 ] as const;
 
 type Metric = (typeof metrics)[number];
 
-/** Trends of the runs: outcome, duration, operations and p99, with a row for each plan. If there is only one plan, its charts are large. */
+/** Trends of the runs: outcome, duration, operations, p99 and downtime, with a row for each plan. If there is only one plan, its charts are large. */
 export function Trends({ runs, query }: { readonly runs: readonly ListedRun[]; readonly query: RunQuery }): VNode | null {
   const plans = [...groupBy(runs, ({ plan }) => plan)].map(([name, all]) => ({ name, all, newest: all.slice(0, RUNS_MAX).toReversed() }));
   const [first] = plans;

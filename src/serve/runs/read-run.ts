@@ -44,6 +44,7 @@ export interface ShownVerdict {
   readonly latency: readonly Latency[];
   readonly okDuringFaults?: number;
   readonly longestGapMs?: number;
+  readonly downtimeMs?: number;
 }
 
 export interface ShownFinding {
@@ -82,6 +83,7 @@ function shownOf(value: JsonObject, outcome: Outcome): ShownVerdict {
   const performance = objectAt(objectAt(results, 'performance'), 'data');
   const gapMs = numberAt(objectAt(objectAt(performance, 'availability'), 'longestGap'), 'lengthMs');
   const okDuringFaults = numberAt(performance, 'okDuringFaults');
+  const downtimeMs = numberAt(objectAt(objectAt(value, 'figures'), 'downtime'), 'ms');
   const durationMs = numberAt(value, 'durationMs');
   const ops = opsOf(objectAt(value, 'ops'));
   return {
@@ -96,7 +98,7 @@ function shownOf(value: JsonObject, outcome: Outcome): ShownVerdict {
     findings: findingsOf(results),
     faults: faultsOf(value['faults']),
     latency: latencyOf(objectAt(performance, 'latency')),
-    ...defined({ okDuringFaults, longestGapMs: gapMs }),
+    ...defined({ okDuringFaults, longestGapMs: gapMs, downtimeMs }),
   };
 }
 
@@ -229,6 +231,7 @@ export interface RunFacts {
   readonly durationMs?: number;
   readonly ops?: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly p99?: { readonly f: string; readonly ms: number };
+  readonly downtimeMs?: number;
   readonly faultCount?: number;
   /** The result in one line. */
   readonly headline?: string;
@@ -261,14 +264,14 @@ const BUGS_MAX = 10;
 
 function verdictFacts(verdict: ShownVerdict | Unreadable | undefined): Partial<RunFacts> {
   if (verdict === undefined || 'trouble' in verdict) return {};
-  const { outcome, durationMs, ops, faults, resultLine, expected, skipped, latency } = verdict;
+  const { outcome, durationMs, ops, faults, resultLine, expected, skipped, latency, downtimeMs } = verdict;
   const p99 = slowest(latency);
   return {
     outcome,
     headline: resultLine,
     ...defined({ expected, skipped }),
     faultCount: faults.length,
-    ...defined({ durationMs, ops, p99 }),
+    ...defined({ durationMs, ops, p99, downtimeMs }),
   };
 }
 

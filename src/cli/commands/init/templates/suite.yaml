@@ -8,6 +8,7 @@ name: @@name@@
 gate:
   availabilityDuringFaults: 20% # share of operations that were answered while a fault was active
   recovery: 10s # from the end of the faults to the first write that succeeds
+  downtime: 10s # the longest time in which no write was served, unless the faults left no majority
   minOk: 50 # operations that succeed
   coverage:
     faultsInForce: 80% # of the planned faults

@@ -1,7 +1,7 @@
 import type { RefObject, VNode } from 'preact';
-import type { ScenarioResult, Span } from '../../../../core/index.ts';
+import type { ScenarioFigures, ScenarioResult, Span } from '../../../../core/index.ts';
 import type { Run } from '../../../story/run.ts';
-import { formatSeconds, groupBy, nameScenarioState, plural, readable } from '../../../words/index.ts';
+import { formatMs, formatSeconds, groupBy, nameScenarioState, plural, readable } from '../../../words/index.ts';
 import type { View } from '../timeline/layout.ts';
 import { showSpan } from './faults.tsx';
 import { Panel } from './frame.tsx';
@@ -21,6 +21,7 @@ interface ScenariosProps {
 export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | null {
   const { scenarios = [] } = run.data.verdict;
   if (scenarios.length === 0) return null;
+  const figures = run.data.verdict.figures?.scenarios ?? [];
   const groups = [...groupBy(scenarios, ({ scenario }) => scenario)];
   const leftOut = groups.filter(([, results]) => results.every(({ state }) => state === 'not-selected'));
   const rows = groups.filter((group) => !leftOut.includes(group));
@@ -45,6 +46,7 @@ export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | n
                 </th>
                 <td>
                   <Results results={results} hasFinding={hasFinding} jump={jump} />
+                  <Figures figures={figures.filter(({ scenario }) => scenario === name)} />
                 </td>
               </tr>
             ))}
@@ -59,6 +61,16 @@ export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | n
       )}
     </Panel>
   );
+}
+
+/** The longest downtime and recovery at any place of one scenario. */
+function Figures({ figures }: { readonly figures: readonly ScenarioFigures[] }): VNode | null {
+  const longest = (name: string, key: 'downtimeMs' | 'recoveryMs'): string[] => {
+    const values = figures.flatMap((each) => each[key] ?? []);
+    return values.length === 0 ? [] : [`${name} ${formatMs(Math.max(...values))}`];
+  };
+  const texts = [...longest('downtime', 'downtimeMs'), ...longest('recovery', 'recoveryMs')];
+  return texts.length === 0 ? null : <div class="reason figures">{texts.join(', ')}</div>;
 }
 
 function hasFailed(results: readonly ScenarioResult[]): boolean {

@@ -4,9 +4,13 @@
 # All keys: docs/reference/suite.md. `npx faultline list faults` shows the faults.
 name: example
 
-# A run fails if it has a violation, or if it is slower or answers fewer operations than the runs in this baseline. To create the file, run
-# this suite with `--repeat 5 --update-baseline`. Its values are valid for one machine only, so do not commit it.
-gate: { baseline: baseline.json }
+# A run fails if it has a violation, or if it misses one of these limits.
+gate:
+  # The longest time in which no write was served, unless the faults left no majority.
+  downtime: 10s
+  # A run must not be slower, be down for longer, or answer fewer operations than the runs in this file. To create it, run this suite with
+  # `--repeat 5 --update-baseline`. Its values are valid for one machine only, so do not commit it.
+  baseline: baseline.json
 
 defaults:
   system: ./system.mjs

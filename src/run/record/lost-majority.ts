@@ -1,0 +1,136 @@
+/** When the faults of a run left the system no way to serve: no majority ran and was connected, or a whole service was away. */
+import {
+  cutLinks,
+  drawOrder,
+  type FaultReport,
+  type FaultStep,
+  faultKindOf,
+  faultStepOf,
+  isClient,
+  type Link,
+  linkEffects,
+  type Ms,
+  majority,
+  type NodeId,
+  nodesForClients,
+  type Plan,
+  parseLink,
+  type ResolvedSystem,
+  type Span,
+  serviceOf,
+  servicesOf,
+  stateUnder,
+  takenForGood,
+  type WhoServes,
+} from '../../core/index.ts';
+
+/** What one fault took away, and when. */
+interface Loss extends Span {
+  readonly nodes?: readonly NodeId[];
+  readonly links?: readonly Link[];
+}
+
+interface Service {
+  readonly nodes: readonly NodeId[];
+  readonly takesClients: boolean;
+  readonly whoServes: WhoServes;
+}
+
+interface Damage {
+  readonly away: ReadonlySet<NodeId>;
+  readonly cuts: readonly Link[];
+}
+
+/** `faults`: those that had an effect. The spans are in order, and do not overlap. */
+export function timesWithoutMajority(plan: Plan, system: ResolvedSystem, faults: readonly FaultReport[]): Span[] {
+  const services = servicesToKeep(plan, system);
+  const changes = faults
+    .flatMap((fault) => lossesOf(fault, plan, system))
+    .filter(({ fromMs, toMs }) => fromMs < toMs)
+    .flatMap((loss) => [
+      { atMs: loss.fromMs, loss },
+      { atMs: loss.toMs, loss },
+    ])
+    .sort((a, b) => (a.atMs === b.atMs ? 0 : a.atMs - b.atMs));
+  const active = new Set<Loss>();
+  const spans: Span[] = [];
+  for (const [i, { atMs: fromMs, loss }] of changes.entries()) {
+    if (!active.delete(loss)) active.add(loss);
+    const toMs = changes[i + 1]?.atMs ?? fromMs;
+    if (toMs === fromMs || active.size === 0) continue;
+    const damage = { away: new Set([...active].flatMap(({ nodes = [] }) => nodes)), cuts: [...active].flatMap(({ links = [] }) => links) };
+    if (!canServe(services, plan.load.concurrency, damage)) spans.push({ fromMs, toMs });
+  }
+  return spans;
+}
+
+/** The times in which a fault held back all clients. */
+export function timesWithoutLoad(plan: Plan, faults: readonly FaultReport[]): Span[] {
+  return faults.flatMap(({ kind, target, beganAtMs, endedAtMs = Infinity }) => {
+    const holdsAll = faultKindOf(kind)?.acts?.on === 'load' && nodesForClients(plan.system).every((node) => target.includes(node));
+    return holdsAll && beganAtMs !== undefined ? [{ fromMs: beganAtMs, toMs: endedAtMs }] : [];
+  });
+}
+
+const anyReplica: WhoServes = ({ up }) => (up.length > 0 ? [up] : []);
+
+/** Without `whoServes`, a cluster needs a majority, and a service whose replicas have no leader needs one of them. */
+function servicesToKeep(plan: Plan, system: ResolvedSystem): Service[] {
+  return servicesOf(plan.system).flatMap(({ nodes, takesClients, hasLeader, runs }): Service[] => {
+    const [first] = nodes;
+    if (first === undefined || runs === 'job') return [];
+    const { layout, promises } = serviceOf(system, first);
+    if (layout.runs === 'job') return [];
+    const { whoServes: declared } = promises;
+    const assumed = hasLeader ? majority : anyReplica;
+    return [{ nodes, takesClients, whoServes: declared === undefined ? assumed : (view) => declared(view, plan.system.config) }];
+  });
+}
+
+function lossesOf(fault: FaultReport, plan: Plan, system: ResolvedSystem): Loss[] {
+  const { id, beganAtMs: fromMs, endedAtMs: toMs = Infinity, restarts = [], target } = fault;
+  const step = faultStepOf(plan, id);
+  if (step === undefined || fromMs === undefined) return [];
+  const stallEndMs: Ms = step.kind === 'reset' ? Math.min(toMs, fromMs + (step.holdMs ?? 0)) : toMs;
+  return [
+    { fromMs, toMs, nodes: disablesNodes(step, system) ? target : [] },
+    { fromMs, toMs: stallEndMs, links: linksLost(step, target, plan) },
+    { fromMs, toMs: Infinity, nodes: takenForGood(fault.effect).map(({ node }) => node) },
+    ...restarts.map(({ node, ...span }) => ({ ...span, nodes: [node] })),
+  ].filter(({ nodes = [], links = [] }: Loss) => nodes.length + links.length > 0);
+}
+
+function disablesNodes(step: FaultStep, { catalog }: ResolvedSystem): boolean {
+  const { acts, isolates } = faultKindOf(step.kind, catalog.faults) ?? {};
+  if (acts?.on === 'services') return isolates === true;
+  return acts?.on === 'disks' ? acts.rule(step).kind === 'fail' : stateUnder(step.kind) !== undefined;
+}
+
+/** The links on which nothing arrived. */
+function linksLost(step: FaultStep, target: readonly string[], { system, seed }: Plan): readonly Link[] {
+  const named = target.flatMap((text) => parseLink(text) ?? []);
+  if (step.kind === 'reset') return named;
+  if (step.kind === 'partition' && named.length === 0) return cutLinks(step, target, drawOrder(system.nodes, seed, 'partition', step.id));
+  return linkEffects(step, target, system.nodes).filter(
+    ({ effect, types }) => (effect === 'cut' || effect === 'held') && types === undefined,
+  );
+}
+
+function canServe(services: readonly Service[], clientCount: number, { away, cuts }: Damage): boolean {
+  const upOf = ({ nodes }: Service): NodeId[] => nodes.filter((node) => !away.has(node));
+  const hasGroup = ({ nodes, whoServes }: Service, up: readonly NodeId[]): boolean => {
+    const inside = cuts.filter(({ from, to }) => nodes.includes(from) && nodes.includes(to));
+    return up.length > 0 && whoServes({ nodes, up, cuts: inside }).length > 0;
+  };
+  const isCut = (a: string, b: string): boolean => cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a));
+  const reachedBy = (caller: string, service: Service): NodeId[] => upOf(service).filter((node) => !isCut(caller, node));
+  const isReachedFrom = (callers: Service, service: Service): boolean =>
+    upOf(callers).some((caller) => hasGroup(service, reachedBy(caller, service)));
+
+  if (!services.every((service) => hasGroup(service, upOf(service)))) return false;
+  if (cuts.length === 0) return true;
+  if (!services.every((callers) => services.every((service) => service === callers || isReachedFrom(callers, service)))) return false;
+  if (!cuts.some(({ from, to }) => isClient(from) || isClient(to))) return true;
+  const clients = Array.from({ length: clientCount }, (_, thread) => `c${thread}`);
+  return services.every((service) => !service.takesClients || clients.some((client) => reachedBy(client, service).length > 0));
+}
