@@ -89,11 +89,15 @@ export class Causes {
     return isLate ? undefined : cause;
   }
 
-  #causeOfOutage({ node, evidence }: Finding): FindingCause | undefined {
+  #causeOfOutage({ node, evidence, when }: Finding): FindingCause | undefined {
     const { plan, history } = this.#record;
     if (node === undefined || plan.workload.invariants === undefined) return undefined;
     const calls = pairOperations(history).filter(({ invocation }) => invocation.node === node && invocation.f === evidence?.['operation']);
-    const lastOk = calls.findLastIndex(({ completion }) => completion?.type === 'ok' && completion.node === node);
+    // After a known hang, the node is restarted and serves again.
+    const untilNs = (when?.toMs ?? Number.POSITIVE_INFINITY) * 1e6;
+    const lastOk = calls.findLastIndex(
+      ({ completion }) => completion?.type === 'ok' && completion.node === node && completion.time <= untilNs,
+    );
     const workedMs = (calls[lastOk]?.invocation.time ?? 0) / 1e6;
     const failedMs = (calls[lastOk + 1]?.completion?.time ?? 0) / 1e6;
     const near = withAllNeeded(plan.system, node);

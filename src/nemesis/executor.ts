@@ -1,7 +1,8 @@
 /**
  * Carries out the commands of scripts, in every world. It alone begins and heals the faults of a
  * run, and it logs each decision. Before a restart could repair a service that an earlier fault has
- * left stuck, it checks the recovery. If that check fails, no further fault follows.
+ * left stuck, it checks the recovery. If that check fails, no further fault follows, unless the
+ * finding is known.
  *
  * The phases of a run use no promises, so a method that waits is a generator of callbacks.
  */
@@ -340,7 +341,7 @@ export class Executor {
     const { plan, activity, isUp } = this.#options.view;
     const behind = (): NodeId[] => plan.system.nodes.filter((node) => isUp(node) && activity.lacksProgress(node));
     const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
-    if (!(yield* this.#waitFor(() => behind().length === 0, bound))) this.#stuckNodes = behind();
+    if (!(yield* this.#awaitRecovery(() => behind().length === 0, bound))) this.#stuckNodes = behind();
   }
 
   /** The reads go on beside the next scenario if they are slow. */
@@ -384,7 +385,14 @@ export class Executor {
     const isAnyBehind = (): boolean => hasGroup(plan, 'failover') && activity.behind.size > 0;
     const haveRecovered = (): boolean => !isAnyBehind() && killed.every(({ node }) => !activity.awaitingRecovery.has(node));
     const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
-    if (!(yield* this.#waitFor(haveRecovered, bound))) this.#stuckNodes = [];
+    if (!(yield* this.#awaitRecovery(haveRecovered, bound))) this.#stuckNodes = [];
+  }
+
+  /** If the plan accepts the failure, the check of the recovery restarts the nodes that hang. */
+  *#awaitRecovery(haveRecovered: () => boolean, bound: Bound): Task<boolean> {
+    if (yield* this.#waitFor(haveRecovered, bound)) return true;
+    if (this.#options.view.plan.known === undefined || !(yield* this.#demandService())) return false;
+    return this.#stuckNodes === undefined && haveRecovered();
   }
 
   #drawRestMs(purpose: string): Ms {

@@ -32,28 +32,7 @@ it('a shrunk plan runs its scenarios in order, each only at its place', async ()
 });
 
 describe('a server that stops taking writes after a scenario', () => {
-  function runSulking(sulkMs: number) {
-    const system = write(
-      `sulking-${sulkMs}.mjs`,
-      `import { defineSystem, error, httpClient, ok } from 'faultline/system';
-      const scenario = (name, kind, forMs) => ({ name, uses: [kind], run: (_, { underLoad }) => underLoad({ kind, target: 'n1' }, forMs) });
-      export default defineSystem({
-        name: 'sulking', operations: ['read', 'write'], maxNodes: 1,
-        scenarios: [scenario('long-pause', 'pause', 6000), scenario('reboot', 'kill', 100)],
-        launch: ({ ports, dataFolder }) => ({
-          file: process.execPath,
-          args: [${JSON.stringify(join(systems.folder, 'sulking.mjs'))}],
-          env: { PORT: String(ports.client), DATA: dataFolder, SULK_MS: '${sulkMs}' },
-          listens: { client: ports.client, peer: ports.client },
-        }),
-        client: httpClient({
-          request: ({ f, key, value }) => ({ method: 'POST', path: ['', f, key, encodeURIComponent(JSON.stringify(value))].join('/') }),
-          result: (_, { status, body }) => (status === 200 ? ok(body.value) : error('temporarily-unavailable')),
-        }),
-      });`,
-    );
-    return systems.simulate(system);
-  }
+  const runSulking = (sulkMs: number) => systems.simulate(systems.sulking(sulkMs));
 
   it('is judged before the next scenario restarts it', async () => {
     const { code, verdict } = await runSulking(1e9);

@@ -93,6 +93,29 @@ export class GoalSystems {
     );
   }
 
+  /** A server that takes no write for this long after the first of its two scenarios. */
+  sulking(sulkMs: number, fields = ''): string {
+    return this.#write(
+      'mjs',
+      `import { defineSystem, error, httpClient, ok } from 'faultline/system';
+      const scenario = (name, kind, forMs) => ({ name, uses: [kind], run: (_, { underLoad }) => underLoad({ kind, target: 'n1' }, forMs) });
+      export default defineSystem({
+        name: 'sulking', operations: ['read', 'write'], maxNodes: 1, ${fields}
+        scenarios: [scenario('long-pause', 'pause', 6000), scenario('reboot', 'kill', 100)],
+        launch: ({ ports, dataFolder }) => ({
+          file: process.execPath,
+          args: [${JSON.stringify(join(this.folder, 'sulking.mjs'))}],
+          env: { PORT: String(ports.client), DATA: dataFolder, SULK_MS: '${sulkMs}' },
+          listens: { client: ports.client, peer: ports.client },
+        }),
+        client: httpClient({
+          request: ({ f, key, value }) => ({ method: 'POST', path: ['', f, key, encodeURIComponent(JSON.stringify(value))].join('/') }),
+          result: (_, { status, body }) => (status === 200 ? ok(body.value) : error('temporarily-unavailable')),
+        }),
+      });`,
+    );
+  }
+
   /** Replicas with a bug that only their own scenario `lonely` triggers. */
   withLonelyReplica(): string {
     return this.replicas(

@@ -102,6 +102,7 @@ export class Activity implements NodeActivity {
   readonly #downSinceMs = new Map<NodeId, Ms>();
   readonly #writersBeforeFaults = new Set<NodeId>();
   readonly #stoppedAtMs = new Map<NodeId, Ms>();
+  readonly #hanging = new Set<NodeId>();
   #linksBeforeLoad: readonly LinkUse[] = [];
   #beforeFaults: { readonly links: readonly LinkUse[]; readonly okCount: number } | undefined;
   #hasReferred = false;
@@ -165,6 +166,14 @@ export class Activity implements NodeActivity {
   /** To be called when probes and queries have shown that every node works. */
   allRecovered(): void {
     for (const node of this.awaitingRecovery.keys()) this.#recoverIfCaughtUp(node);
+  }
+
+  /** To be called when the plan has accepted a hang of the node. It then no longer has to show that it recovers without a restart. */
+  noteKnownHang(node: NodeId): void {
+    this.#hanging.add(node);
+    this.awaitingRecovery.delete(node);
+    this.behind.delete(node);
+    this.restartedBeforeRecovery.delete(node);
   }
 
   /** To be called when a node that has ended by itself is started again. */
@@ -329,7 +338,7 @@ export class Activity implements NodeActivity {
       if (this.behind.has(node) && atMs - this.lastFaultEndMs > plan.phases.convergenceMs) this.recovered.delete(node);
       this.behind.delete(node);
       const broken = this.awaitingRecovery.get(node);
-      if (broken !== undefined && this.awaitingRecovery.delete(node))
+      if (broken !== undefined && this.awaitingRecovery.delete(node) && !this.#hanging.has(node))
         this.restartedBeforeRecovery.set(node, { broken, restarted: String(id) });
     }
   }

@@ -5,6 +5,7 @@ import {
   type Completion,
   Deadline,
   type FinalQuery,
+  finalOperations,
   forAll,
   type Ms,
   type NodeId,
@@ -24,7 +25,9 @@ import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
 import { convergenceBound } from './core-phase.ts';
+import { feedersOf } from './feeders.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
+import type { KnownHangs } from './known-hangs.ts';
 import type { LivenessEvidence } from './liveness.ts';
 import type { QueryControls } from './query-controls.ts';
 import { recoveryFindings, WriteProbes } from './recovery.ts';
@@ -40,6 +43,7 @@ interface FinalChecksOptions {
   readonly threads: readonly ClientThread[];
   readonly activity: Activity;
   readonly controls: QueryControls;
+  readonly hangs: KnownHangs;
   /** Receives the results. */
   readonly evidence: LivenessEvidence;
   /** Whether the faults go on although the services have not recovered. `liveness` judges their probes. Default: no. */
@@ -60,8 +64,10 @@ export class FinalChecks {
   readonly #silent = new Set<NodeId>();
   /** The remarks about the latest reads. Later reads outdate them. */
   readonly #ofReads: string[] = [];
-  /** Whether a query has waited in vain for rows to come or to go. */
-  #isLeft = false;
+  /** The queries that have waited in vain for rows to come or to go. */
+  readonly #overdue = new Set<string>();
+  /** The workers whose restart has cleared a known backlog. Undefined until that was tried. */
+  #hungWorkers: readonly NodeId[] | undefined;
 
   constructor(options: FinalChecksOptions) {
     this.#options = options;
@@ -95,13 +101,51 @@ export class FinalChecks {
 
   /** Makes the checks of the end in the middle of a run, whose clients must be idle. Without invariants, only writes are probed. */
   judgeRecovery(done: (hasRecovered: boolean) => void): void {
-    const { plan, evidence } = this.#options;
-    const conclude = (): void => {
-      const hasRecovered = !this.#isLeft && evidence.writes?.some(({ state }) => state === 'failed') !== true;
-      done(hasRecovered || this.#isKnownFailure());
+    const hasReads = this.#options.plan.workload.invariants !== undefined || this.#mayHaveKnownSilence();
+    const conclude = (): void => this.#conclude(done);
+    this.#overdue.clear();
+    this.restartHungWorkers(() => this.awaitWorkers(() => this.probeWrites(() => (hasReads ? this.read(conclude) : conclude()))));
+  }
+
+  /** Only reads show that one node of a cluster has stopped answering. Those that consume what they read must wait until the end. */
+  #mayHaveKnownSilence(): boolean {
+    const { plan, workload, recorder, activity, hangs } = this.#options;
+    const isSuspect = [...activity.awaitingRecovery.keys()].some((node) => hangs.isKnown('no-answer', node));
+    return isSuspect && plan.system.services === undefined && finalOperations(workload, recorder.keys).every(({ readOnly }) => readOnly);
+  }
+
+  /** Workers with a known hang are restarted before each round of queries, which would otherwise wait for them in vain each time. */
+  restartHungWorkers(done: () => void): void {
+    const { hangs, cluster } = this.#options;
+    if (!hangs.restart(this.#hungWorkers ?? [], cluster.clock.now(), done)) done();
+  }
+
+  #conclude(done: (hasRecovered: boolean) => void): void {
+    const { evidence, hangs, cluster } = this.#options;
+    if (this.#overdue.size === 0 && evidence.writes?.some(({ state }) => state === 'failed') !== true) return done(true);
+    if (!this.#isKnownFailure()) return done(false);
+    if (this.#overdue.size === 0 || this.#hungWorkers !== undefined) return done(true);
+
+    // Only a restart shows whether the overdue effects were lost, or their workers hang.
+    const workers = this.#workersOfOverdue();
+    this.#hungWorkers = [];
+    const concludeAgain = (): void => {
+      if (this.#overdue.size === 0) this.#hungWorkers = workers;
+      this.#conclude(done);
     };
-    this.#isLeft = false;
-    this.awaitWorkers(() => this.probeWrites(() => (plan.workload.invariants === undefined ? conclude() : this.read(conclude))));
+    const readAgain = (): void => {
+      this.#overdue.clear();
+      this.awaitWorkers(() => this.read(concludeAgain));
+    };
+    if (!hangs.restart(workers, cluster.clock.now(), readAgain)) done(true);
+  }
+
+  /** The probes have just shown that the services with clients work. */
+  #workersOfOverdue(): NodeId[] {
+    const { plan, system, workload, activity } = this.#options;
+    const queried = [...this.#overdue].flatMap((f) => workload.operations[f]?.service ?? []);
+    const feeders = feedersOf(queried, plan.system, system, activity.links());
+    return feeders.filter((node) => servicePlanOf(plan.system, node)?.takesClients !== true);
   }
 
   #isKnownFailure(): boolean {
@@ -172,7 +216,8 @@ export class FinalChecks {
     if (invariant.kind === 'eventually' && completion.type === 'ok' && (completion.value as QueryAnswer).count === 0) return undefined;
     // A query ends when nothing is left, or when its time is over. With the time set back, only the first reason remains.
     const { ids } = operation.value as FinalQuery;
-    this.#isLeft ||= threads[0]?.continuation({ ...operation, value: { ...(ids && { ids }), waitedMs: -1 } }, completion) !== undefined;
+    const earlier = { ...operation, value: { ...(ids && { ids }), waitedMs: -1 } };
+    if (threads[0]?.continuation(earlier, completion) !== undefined) this.#overdue.add(operation.f);
     return undefined;
   }
 }

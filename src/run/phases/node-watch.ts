@@ -20,6 +20,7 @@ import {
   type ResolvedSystem,
   readsStatus,
   roundMs,
+  type Span,
   serviceOf,
   servicePlanOf,
   servicesOf,
@@ -54,6 +55,8 @@ export interface NodeWatchOptions {
 export class NodeWatch {
   /** Without the deaths that a disk fault excuses. */
   readonly deaths: Crash[] = [];
+  /** From each known crash until the node was ready again. */
+  readonly knownCrashSpans: Span[] = [];
   /** A sentence about the first exit in an outage that may have been deliberate, or a crash. */
   unclearExit: string | undefined;
   readonly late: LateStarts = new LateStarts();
@@ -124,7 +127,10 @@ export class NodeWatch {
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.#nemesis.died(death.node, death.diskFailed);
         if (excuse !== undefined || lackedNeed) this.#reviveAfterOutage(death.node);
-        else if (crash !== undefined && !isStarting && this.#isKnownCrash(crash)) this.#reviveAfterCrash(death.node);
+        else if (crash !== undefined && !isStarting && this.#isKnownCrash(crash)) {
+          this.#timeKnownCrash(death.node);
+          this.#reviveAfterCrash(death.node);
+        }
       },
       late: (start) => {
         if (this.#isJudging && !this.#nemesis.mayBeRemoved(start.node)) this.late.add(start, this.#nemesis.reports(), this.deaths);
@@ -153,6 +159,17 @@ export class NodeWatch {
     const { plan } = this.#options;
     if (plan.known === undefined) return false;
     return checkCrashes([death], [], []).findings.every((finding) => knownReasonOf({ checker: 'crashes', finding }, plan) !== undefined);
+  }
+
+  #timeKnownCrash(node: NodeId): void {
+    const { cluster } = this.#options;
+    const span = { fromMs: cluster.clock.now(), toMs: Number.POSITIVE_INFINITY };
+    this.knownCrashSpans.push(span);
+    const poll = (): void => {
+      if (cluster.state(node) === 'up') span.toMs = cluster.clock.now();
+      else if (!this.#isOver) cluster.clock.timer(CONDITION_POLL_MS, poll);
+    };
+    cluster.clock.timer(CONDITION_POLL_MS, poll);
   }
 
   /** After a known crash the faults go on, and they need the node. */

@@ -18,6 +18,7 @@ import {
   servicePlanOf,
   stateUnder,
 } from '../../core/index.ts';
+import { HANG_ID_PREFIX } from './known-hangs.ts';
 
 /** An earlier exit is a reaction to the broken connection, which any restart of the dependency would cause. */
 const STAYS_AWAY_MS: Ms = 1000;
@@ -67,15 +68,18 @@ export class Outages {
     if (f !== 'fault-begin') return;
 
     const { faults, system } = this.#options.plan();
-    const step = faults.find(({ id }) => id === value['id']);
-    if (step === undefined) return;
-    if (linkRuleOf(step)?.kind === 'blackhole') this.#silenceEndMs = atMs + SILENCE_MS;
+    const step = faults.find((each) => each.id === value['id']);
+    const id = String(value['id']);
+    const kind = String(value['kind']);
+    // The restart after a known hang is no step of the plan.
+    if (step === undefined && !id.startsWith(HANG_ID_PREFIX)) return;
+    if (step !== undefined && linkRuleOf(step)?.kind === 'blackhole') this.#silenceEndMs = atMs + SILENCE_MS;
     if (system.services === undefined) return;
-    const { id, kind } = step;
     const target = [value['target'] ?? []].flat().map(String);
     const nodes = stateUnder(kind) !== undefined || restartsNodes(kind) ? target : [];
     const mayStall = kind === 'hold' || kind === 'partition' || kind === 'blackhole';
-    const links = linkEffects(step, target, system.nodes).filter(({ effect }) => effect === 'cut' || mayStall);
+    const affected = step === undefined ? [] : linkEffects(step, target, system.nodes);
+    const links = affected.filter(({ effect }) => effect === 'cut' || mayStall);
     if (nodes.length + links.length > 0) this.#outages.push({ id, kind, nodes, links, fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
   }
 

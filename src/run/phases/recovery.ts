@@ -27,7 +27,7 @@ import { lastingServicesOf, nameOf } from '../goals/places.ts';
 
 const RETRY_MS: Ms = 200;
 /** A write that the node turns down for a reason of its own is drawn anew this many times. Any other is tried at least as often. */
-const ATTEMPTS = 3;
+export const ATTEMPTS = 3;
 /** A replica that has still failed after the faults must answer this many calls in a row, since a part of its pool may be dead. */
 const STREAK = 8;
 /** The probes of the core phase have lower numbers. */
@@ -55,6 +55,8 @@ export interface Probed extends Owed {
   readonly okCount?: number;
   /** The part of `waitedMs` that was granted for a backoff. */
   readonly extraMs?: Ms | undefined;
+  /** The plan accepts a failure of this node, so the wait was shorter than the bound. */
+  readonly isKnown?: true;
 }
 
 interface Tries {
@@ -223,6 +225,7 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
     .map((each): Finding => {
       const { node, f, mustStay, errors, extraMs = 0 } = each;
       const backoff = extraMs > 0 ? `, plus ${formatDuration(extraMs)} for a backoff or a keepalive` : '';
+      const bound = each.isKnown ? 'The finding is known, so the run did not wait longer' : `The bound is \`convergence\`${backoff}`;
       const isAnyNode = !mustStay && system.nodes.length > 1;
       const about = isApplication ? 'a replica did not serve again after the faults' : 'writes did not succeed again after the faults';
       const ofWrite = `${isAnyNode ? 'no node took a' : `${node} took no`} ${f} after the faults`;
@@ -231,9 +234,10 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
         rule: 'no-recovery',
         ...(!isAnyNode && { node }),
         title: isApplication ? `${node} did not serve again after the faults` : ofWrite,
-        message: `After the faults, with ${state}, ${describe(each, plan)}. The bound is \`convergence\`${backoff}.${unasked(node)}`,
+        message: `After the faults, with ${state}, ${describe(each, plan)}. ${bound}.${unasked(node)}`,
         about: {
           title: about,
+          ...(isApplication && { mayHide: 'other hangs and slow recoveries of the same service, and bugs that its restarts repair' }),
           advice: {
             cause: 'The process keeps a broken connection, or a lock or flag that an interrupted request never released.',
             fix: 'Replace a connection after an error, give each call a timeout, and let locks expire.',

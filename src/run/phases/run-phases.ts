@@ -45,6 +45,7 @@ import { hadEffect, type ServiceRecord } from '../record/figures.ts';
 import { timesWithoutLoad, timesWithoutMajority } from '../record/lost-majority.ts';
 import {
   awaitConvergence,
+  type Convergence,
   checkCoreAvailability,
   convergenceBound,
   coreNodes,
@@ -53,6 +54,7 @@ import {
   whyNoRecovery,
 } from './core-phase.ts';
 import { FinalChecks } from './final-checks.ts';
+import { KnownHangs } from './known-hangs.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { Outages } from './outages.ts';
@@ -71,8 +73,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly counts: LoadCounts;
   readonly decisions: DecisionLog;
   readonly violationFound: () => boolean;
-  /** For `FinalChecks`. */
-  readonly acceptsFailure?: (liveness: CheckerResult, silentLinks: readonly SilentLink[]) => boolean;
+  /** For `FinalChecks` and `KnownHangs`. */
+  readonly acceptsFailure?: (liveness: CheckerResult, silentLinks?: readonly SilentLink[]) => boolean;
   /** For `QueryControls`. */
   readonly stoppedLists?: (silentLinks: readonly SilentLink[]) => readonly string[];
   /** Called after the final reads. The cluster is stopped once `release` is called. */
@@ -186,6 +188,7 @@ class Phases implements RunPhases {
   readonly #outages: Outages;
   readonly #evidence: LivenessEvidence = {};
   readonly #faults: RunFaults;
+  readonly #hangs: KnownHangs;
   readonly #checks: FinalChecks;
   readonly #controls: QueryControls;
   /** Whether the final checks were made in the middle of the run, and have found a service that does not recover. */
@@ -245,8 +248,17 @@ class Phases implements RunPhases {
       isOver: () => this.#over || this.#interrupted !== undefined,
     };
     this.#controls = new QueryControls({ ...ofChecks, restart: (nodes, restarted) => this.#restartAsControl(nodes, restarted) });
+    this.#hangs = new KnownHangs({
+      ...ofChecks,
+      nemesis: this.#nemesis,
+      accepts: (liveness) => options.acceptsFailure?.(liveness) === true,
+      isReadOnly: readOnlyOperations(plan, options.workload),
+      backoffLeftMs: () => this.#outages.backoffLeftMs(),
+      mustServe: () => ['safety', 'convergence', 'final-reads'].includes(this.#phase),
+    });
     this.#checks = new FinalChecks({
       ...ofChecks,
+      hangs: this.#hangs,
       controls: this.#controls,
       evidence: this.#evidence,
       timeoutFactor: () => this.#timeoutFactor(),
@@ -384,6 +396,7 @@ class Phases implements RunPhases {
     this.#loadFromMs = cluster.clock.now();
     this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
     this.#readBack.schedule();
+    this.#hangs.watch();
     const startLoad = (): void => {
       for (const thread of this.#threads) thread.start();
     };
@@ -400,10 +413,11 @@ class Phases implements RunPhases {
   #judgeRecovery(done: (hasRecovered: boolean) => void): void {
     if (this.#options.plan.phases.finalReadsMs === 0) return done(true);
     const isCluster = this.#options.plan.system.services === undefined;
-    const judge = (): void => {
+    const judge = (convergence?: Convergence): void => {
       if (this.#phase !== 'safety') return;
       const stoppedAtMs = this.#options.cluster.clock.now();
       this.#checks.judgeRecovery((hasRecovered) => {
+        if (this.#repairKnownHang(convergence, judgeWhenHealthy)) return;
         if (!hasRecovered) this.#loadToMs = stoppedAtMs;
         this.#isJudged = !hasRecovered && !isCluster;
         if (isCluster) this.#setProbesAside(hasRecovered);
@@ -416,9 +430,22 @@ class Phases implements RunPhases {
     forAll(this.#threads, (thread, idle) => thread.stop(idle), judgeWhenHealthy);
   }
 
+  /** Returns whether a cluster has a known hang, and `again` will repeat its check after a restart. */
+  #repairKnownHang(convergence: LivenessEvidence['convergence'], again: () => void): boolean {
+    const { plan, recorder } = this.#options;
+    if (plan.known === undefined || plan.system.services !== undefined || convergence === undefined) return false;
+    const { core: _, ...checked } = this.#evidence;
+    return this.#hangs.repairCluster({ ...checked, convergence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged }, () => {
+      this.#evidence.writes = [];
+      this.#evidence.answers = new Map();
+      again();
+    });
+  }
+
   #setProbesAside(hasRecovered: boolean): void {
     if (!hasRecovered) this.#failedWrites = this.#evidence.writes;
     this.#evidence.writes = [];
+    this.#evidence.answers = new Map();
   }
 
   /**
@@ -501,17 +528,18 @@ class Phases implements RunPhases {
   #converge(): void {
     if (this.#interrupted !== undefined) return this.#finish();
     if (this.#foundUnavailable() || this.#watch.fitNodes().length === 0) return this.#holdAndFinish();
-    this.#enter('convergence');
+    if (this.#phase !== 'convergence') this.#enter('convergence');
     this.#awaitConvergence(this.#timeoutFactor(), (result) => {
       if (this.#over) return;
       if (result.state === 'apart' && this.#foundUnavailable()) return this.#holdAndFinish();
+      if (this.#repairKnownHang(result, () => this.#converge())) return;
       this.#evidence.convergence = result;
       if (result.bodies !== undefined) this.#watch.noteProgress(result.bodies);
       const { plan, system } = this.#options;
       if (plan.system.from !== undefined) this.#evidence.overlooked = describeOverlooked(system, result.bodies);
       if (this.#isJudged) this.#holdAndFinish();
       else if (plan.phases.finalReadsMs === 0) this.#finishWithoutReads();
-      else this.#checks.awaitWorkers(() => this.#finalChecks());
+      else this.#checks.restartHungWorkers(() => this.#checks.awaitWorkers(() => this.#finalChecks()));
     });
   }
 
@@ -551,7 +579,10 @@ class Phases implements RunPhases {
       const begin = (): void => {
         if (this.#over) return;
         if (this.#phase !== 'final-reads') this.#enter('final-reads');
-        this.#checks.read(next);
+        this.#checks.read(() => {
+          const readAgain = (): void => this.#awaitConvergence(this.#timeoutFactor(), () => read(next));
+          if (!this.#repairKnownHang(this.#evidence.convergence, readAgain)) next();
+        });
       };
       if (settleMs === 0) begin();
       else new Deadline(cluster.clock, { setting: 'settle', ms: settleMs }).onExpiry(begin);
@@ -569,6 +600,8 @@ class Phases implements RunPhases {
     const isSilent = [...answers.values()].some(({ okCount, unanswered }) => okCount === 0 && unanswered.length > 0);
     if (!isOwed || convergence?.state === 'apart' || (isSilent && this.#phase === 'final-reads')) return next(false);
     this.#checks.probeWrites((hasSent) => {
+      const probeAgain = (): void => this.#awaitConvergence(this.#timeoutFactor(), () => this.#probeWrites(next));
+      if (this.#repairKnownHang(convergence, probeAgain)) return;
       if (!hasSent || plan.workload.invariants !== undefined) return next(hasSent);
       this.#awaitConvergence(this.#timeoutFactor(), (result) => {
         if (this.#over) return;
@@ -599,7 +632,7 @@ class Phases implements RunPhases {
     const { cluster, system, recorder, decisions } = this.#options;
     const plan = decisions.toPlan();
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
-    const remarks = [...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks()];
+    const remarks = [...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks(), ...this.#hangs.remarks()];
     this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks() }));
     for (const thread of this.#threads) thread.close();
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
@@ -637,7 +670,7 @@ class Phases implements RunPhases {
     return {
       excuses: {
         ...(plan.system.services === undefined ? { withoutMajority: unable } : { withoutService: unable }),
-        known: [],
+        known: [...this.#hangs.spans, ...this.#watch.knownCrashSpans],
         ofHarness: timesWithoutLoad(plan, ofLoad),
       },
       isDeclined: (f, error) => error !== 'not-leader' && this.#activity.isOwnRefusal(f, error),

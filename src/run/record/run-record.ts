@@ -182,9 +182,10 @@ export class RunRecord {
     return Object.fromEntries(Object.entries(results).map(([name, result]) => [name, { ...result, findings: result.findings.map(noted) }]));
   }
 
-  /** Whether known findings explain why the services have not recovered in the middle of the run. */
-  acceptsFailure(liveness: CheckerResult, silentLinks: readonly SilentLink[]): boolean {
-    return this.#options.plan.known !== undefined && this.#knownFailures.accept({ ...this.#checkInvariants(silentLinks), liveness });
+  /** Whether known findings explain why the nodes have not recovered. `silentLinks`: only after queries, whose answers then count too. */
+  acceptsFailure(liveness: CheckerResult, silentLinks?: readonly SilentLink[]): boolean {
+    if (this.#options.plan.known === undefined) return false;
+    return this.#knownFailures.accept({ ...(silentLinks && this.#checkInvariants(silentLinks)), liveness });
   }
 
   /** The operations of the queries whose lists would leave the run inconclusive, because they have stopped growing. */
