@@ -6,6 +6,7 @@ import {
   type FaultStep,
   type HistoryEvent,
   type InvariantPlan,
+  isBackgroundLatency,
   isJsonObject,
   type JsonObject,
   type NodeId,
@@ -90,8 +91,7 @@ function faultsIn(history: readonly HistoryEvent[], plan: Plan): Fault[] {
     if (process !== 'nemesis' || !isJsonObject(value)) continue;
     const id = String(value['id']);
     const step = plan.faults.find((each) => each.id === id);
-    // The few milliseconds that a run adds to its links from beginning to end explain nothing.
-    if (step?.kind === 'delay' && step.forMs === undefined && plan.aims !== undefined) continue;
+    if (isBackgroundLatency(plan, id)) continue;
     const begun = faults.get(id);
     if (f === 'fault-begin') {
       const kind = String(value['kind']);

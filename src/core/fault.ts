@@ -100,11 +100,6 @@ export interface GracefulRestart {
   readonly toMs: Ms;
 }
 
-/** Whether the step is a delay without an end. It is a property of the network in which the other faults happen, and nothing to recover from. */
-export function isBackgroundLatency({ kind, forMs, until }: FaultStep): boolean {
-  return kind === 'delay' && forMs === undefined && until === undefined;
-}
-
 /** A node that a fault disabled permanently, and why. */
 export interface TakenNode {
   readonly node: NodeId;

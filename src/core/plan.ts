@@ -360,6 +360,16 @@ export function faultStepOf({ faults, core }: Pick<Plan, 'faults' | 'core'>, id:
   return faults.find((fault) => fault.id === id) ?? (core && coreSteps(core))?.find((step) => step.id === id);
 }
 
+/** A shrunk plan no longer says which of its steps a scenario has added, so a delay this short also counts as background. */
+const BACKGROUND_LATENCY_MAX_MS: Ms = 10;
+
+/** Whether the fault is a delay without an end that only sets the stage for other faults. There is nothing to recover from, and it explains nothing. */
+export function isBackgroundLatency({ faults, aims }: Pick<Plan, 'faults' | 'aims'>, id: string): boolean {
+  const step = faults.find((fault) => fault.id === id);
+  if (step?.kind !== 'delay' || step.forMs !== undefined || step.until !== undefined) return false;
+  return aims?.added.includes(id) === true || step.latencyMs + (step.jitterMs ?? 0) <= BACKGROUND_LATENCY_MAX_MS;
+}
+
 function cutId({ from, to }: Link): string {
   return `core-${from}-${to}`;
 }

@@ -38,7 +38,7 @@ describe('Markdown', () => {
     expect(text).toContain('````\n```\n# not a heading\n````');
     const rows = text.split('\n').filter((line) => line.startsWith('| ❌'));
     expect(rows).toHaveLength(1);
-    expect(rows[0]?.split('|')).toHaveLength(8);
+    expect(rows[0]?.split('|')).toHaveLength(9);
   });
 
   it('is limited, and counts what it leaves out', () => {

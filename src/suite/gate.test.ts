@@ -14,6 +14,7 @@ gate:
   availabilityDuringFaults: 95%
   p99: 500ms
   recovery: 5s
+  downtime: 2s
   p99DuringFaults: 3s
   minOk: 1000
   coverage: { rules: 10, faultsInForce: 0.9 }
@@ -24,6 +25,7 @@ gate:
       p99Ms: 500,
       p99DuringFaultsMs: 3000,
       recoveryMs: 5000,
+      downtimeMs: 2000,
       minOk: 1000,
       coverage: { rules: 10, faultsInForce: 0.9 },
       baseline: {
@@ -31,6 +33,7 @@ gate:
         latency: 1.5,
         p99: 1.2,
         recovery: 2,
+        downtime: 1.5,
         ok: 0.6,
         availabilityDuringFaults: 0.9,
         named: ['p99'],

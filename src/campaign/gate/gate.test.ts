@@ -17,6 +17,7 @@ const unsharded = (all: number) => ({ all, here: all });
 const limited = (limits: GateLimits, runs: readonly RunSummary[], planned = unsharded(runs.length)) =>
   resultOf([{ name: 'kv', planned, limits }], runs);
 const withFigures = (seed: number, figures: Partial<RunFigures>) => runOf('kv', seed, { figures: { ...goodFigures, ...figures } });
+const downFor = (ms: number): Partial<RunFigures> => ({ downtime: { ms, fromMs: 0, toMs: ms, excused: {} } });
 const limit = (result: ReturnType<typeof resultOf>, name: string) => result.gate?.find((each) => each.limit === name);
 
 describe('the limits of a gate', () => {
@@ -37,6 +38,7 @@ describe('the limits of a gate', () => {
       'at most 1,000 ms',
     ],
     ['recovery', { recoveryMs: 1000 }, { recovery: { ...goodFigures.recovery, longestMs: 1001 } }, '1,001 ms', 'at most 1,000 ms'],
+    ['downtime', { downtimeMs: 1000 }, downFor(1001), '1,001 ms', 'at most 1,000 ms'],
     ['min-ok', { minOk: 1000 }, { okCount: 999 }, '999 operations', 'at least 1,000 operations'],
   ])('%s holds for good runs, and one bad run of three fails it', (name, limits, bad, measured, allowed) => {
     const good = limited(limits, [withFigures(1, {}), withFigures(2, {})]);
@@ -162,7 +164,11 @@ describe('the limits of a gate', () => {
   });
 
   it('are absent if the suite requires nothing', () => {
-    expect(resultOf([{ name: 'kv', planned: unsharded(1) }], [runOf('kv', 1)])).toEqual({ outcome: 'pass', exitCode: 0 });
+    expect(resultOf([{ name: 'kv', planned: unsharded(1) }], [runOf('kv', 1)])).toEqual({
+      outcome: 'pass',
+      exitCode: 0,
+      downtime: goodFigures.downtime,
+    });
   });
 });
 
@@ -370,6 +376,22 @@ describe('a baseline', () => {
     );
     const okOf = (okCount: number) => limit(compareWith(varied, [withFigures(1, { okCount })]), 'baseline-ok')?.state;
     expect([okOf(120), okOf(80)]).toEqual(['met', 'failed']);
+  });
+
+  it('fails a downtime that is clearly longer, and names the longest', () => {
+    expect(compare(downFor(640)).outcome).toBe('pass');
+    const result = compare(downFor(900), downFor(1600), downFor(100));
+    expect(limit(result, 'baseline-downtime')).toMatchObject({ state: 'failed', measured: '900 ms' });
+    expect(result.downtime).toMatchObject({ ms: 1600 });
+  });
+
+  it('of an earlier release only mentions the figures that it lacks', () => {
+    const { downtimeMs: _, ...older } = stored ?? expect.unreachable();
+    const slow = { ...downFor(9000), recovery: { ...goodFigures.recovery, longestMs: 9000 } };
+    const besideLatency = compareWith(older, [withFigures(1, { ...slow, recovery: { ...slow.recovery, isBesideLatency: true } })]);
+    expect(besideLatency.outcome).toBe('pass');
+    expect(besideLatency.notTested).toContain('recovery and downtime against the baseline');
+    expect(limit(compareWith(older, [withFigures(1, slow)]), 'baseline-recovery')?.state).toBe('failed');
   });
 
   it('allows more time if other programs used more CPU than during the baseline', () => {

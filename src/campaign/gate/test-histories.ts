@@ -58,6 +58,7 @@ export const goodFigures: RunFigures = {
   p99Ms: 200,
   latencyMs: 5,
   recovery: { longestMs: 300, count: 3, cutShort: { longestMs: null, count: 0 } },
+  downtime: { ms: 400, fromMs: 2000, toMs: 2400, excused: {} },
   rules: ['election-safety', 'log-matching'],
   lag: { ms: 0, operations: 0 },
 };

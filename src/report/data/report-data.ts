@@ -177,6 +177,8 @@ export interface FaultInterval {
   readonly befell?: string;
   /** The fault lasts until the end of the run, whatever the schedule says: a lost disk stays lost. */
   readonly forGood: boolean;
+  /** The fault is background latency, which no sentence names. */
+  readonly isBackground?: true;
   /** Outcomes of the operations invoked while the fault was in force. */
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
 }

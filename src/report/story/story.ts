@@ -309,6 +309,7 @@ const NAMED_MAX = 6;
 /** Faults that were in force at some time between `fromMs` and `toMs`, in the order in which they began. */
 export function faultsDuring({ data }: Run, fromMs: number, toMs: number): FaultInterval[] {
   return data.faults
+    .filter(({ isBackground }) => isBackground !== true)
     .filter(
       ({ span, state }) => span !== undefined && state !== 'missing' && state !== 'merged' && span.fromMs <= toMs && span.toMs >= fromMs,
     )

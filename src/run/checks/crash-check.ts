@@ -13,6 +13,7 @@ import {
   type FaultReport,
   type Finding,
   type HistoryEvent,
+  isBackgroundLatency,
   isJsonObject,
   isReservedKind,
   type Ms,
@@ -121,9 +122,8 @@ function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): H
 function whatStruckLinks(plan: Plan, node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
   const linkOf = ({ target }: FaultReport): string | undefined =>
     target.find((text) => Object.values(parseLink(text) ?? {}).includes(node));
-  const last = faults.findLast(
-    (fault) => fault.state === 'in-force' && linkOf(fault) !== undefined && (fault.beganAtMs ?? beforeMs) < beforeMs,
-  );
+  const earlier = faults.filter(({ state, beganAtMs = beforeMs }) => state === 'in-force' && beganAtMs < beforeMs);
+  const last = earlier.findLast((fault) => linkOf(fault) !== undefined && !isBackgroundLatency(plan, fault.id));
   return last === undefined
     ? []
     : [

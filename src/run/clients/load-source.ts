@@ -55,6 +55,7 @@ class DrawnLoad implements LoadSource {
   #ordinal = 0;
   #begunAtMs: Ms = 0;
   #nextAtMs: Ms = 0;
+  #endedAtMs: Ms = 0;
 
   constructor(options: LoadOptions) {
     this.#options = options;
@@ -90,9 +91,12 @@ class DrawnLoad implements LoadSource {
     const meanGap = this.#gap();
     const gap = meanGap * (0.5 + drawUnit(seed, 'gap', thread, this.#ordinal));
     const dueMs = this.#after(this.#nextAtMs, gap);
+    // Time in which Faultline held the operation back is not the system's.
+    const answeredAtMs = Math.max(this.#endedAtMs, this.#nextAtMs) + waitedMs;
+    if (meanGap > 0) this.unsentCount += Math.max(0, answeredAtMs - gap - dueMs) / meanGap;
+    this.#endedAtMs = nowMs;
     // A client that is more than one gap behind skips what it missed. Otherwise an outage would end in a burst.
     this.#nextAtMs = Math.max(dueMs, nowMs - gap);
-    if (meanGap > 0) this.unsentCount += Math.min(this.#nextAtMs - dueMs, waitedMs) / meanGap;
   }
 
   /** The time when this much of a gap has passed. In a busy time, it passes faster. */

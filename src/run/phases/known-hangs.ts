@@ -11,7 +11,6 @@ import {
   CONDITION_POLL_MS,
   type FaultStep,
   type Finding,
-  faultStepOf,
   isBackgroundLatency,
   isTolerated,
   type Json,
@@ -83,10 +82,7 @@ export class KnownHangs {
     const writes = new StalledWrites({
       isWrite: (f, value) => !isReadOnly(f, value),
       isDeclined: (f, error) => activity.isOwnRefusal(f, error),
-      isBackground(id) {
-        const step = faultStepOf(decisions.toPlan(), id);
-        return step !== undefined && isBackgroundLatency(step);
-      },
+      isBackground: (id) => isBackgroundLatency(decisions.toPlan(), id),
     });
     recorder.listen((event) => writes.event(event));
     const poll = (): void => {

@@ -70,7 +70,7 @@ export class Outages {
     const { faults, system } = this.#options.plan();
     const step = faults.find((each) => each.id === value['id']);
     const id = String(value['id']);
-    const kind = String(value['kind']);
+    const kind = step?.kind ?? String(value['kind']);
     // The restart after a known hang is no step of the plan.
     if (step === undefined && !id.startsWith(HANG_ID_PREFIX)) return;
     if (step !== undefined && linkRuleOf(step)?.kind === 'blackhole') this.#silenceEndMs = atMs + SILENCE_MS;

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { Activity } from '../goals/activity.ts';
 import { WriteProbes, writeGoals } from './recovery.ts';
 
 /** The goals of a store whose compare-and-swap met `mismatch` before the faults, and ends with these errors after them. */
@@ -9,19 +10,11 @@ function goalsAfter(errors: string[]) {
     perform: (_operation: unknown, _node: string, completed: (completion: object) => void) =>
       completed({ type: 'fail', error: errors.shift() }),
   };
-  const probes = new WriteProbes({
-    plan,
-    threads: [thread],
-    activity: {
-      writes: new Map([['cas', new Map([['n1', 10]])]]),
-      controlWrites: new Map(),
-      errorsBeforeFaults: new Map([['cas', new Set(['mismatch'])]]),
-      lastFaultEndMs: 20,
-    },
-    clock: { now: () => 30 },
-    errors: { mismatch: { definite: true }, 'read-only': { definite: true } },
-    isOver: () => false,
-  } as never);
+  const activity = new Activity({ plan, errors: { mismatch: { definite: true }, 'read-only': { definite: true } } } as never);
+  activity.writes.set('cas', new Map([['n1', 10]]));
+  activity.errorsBeforeFaults.set('cas', new Set(['mismatch']));
+  activity.lastFaultEndMs = 20;
+  const probes = new WriteProbes({ plan, threads: [thread], activity, clock: { now: () => 30 }, isOver: () => false } as never);
   return new Promise<ReturnType<typeof writeGoals>>((resolve) =>
     probes.probe(['n1'], { ms: 1000 } as never, (probed) => resolve(writeGoals(probed, plan))),
   );

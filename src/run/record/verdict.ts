@@ -168,7 +168,7 @@ function figuresOf(input: VerdictInput, results: VerdictInput['results']): RunFi
   const { plan, cpu, scenarios = [], earlierFigures } = input;
   const liftsRate = plan.aims?.allowsFullSpeed === true && plan.aims.only === undefined;
   const atFullSpeed = liftsRate ? scenarios.find(({ scenario }) => scenario === fullSpeed.name)?.spans : undefined;
-  const background = new Set(plan.faults.filter(isBackgroundLatency).map(({ id }) => id));
+  const background = new Set(plan.faults.flatMap(({ id, kind }) => (kind === 'delay' && isBackgroundLatency(plan, id) ? [id] : [])));
   const figures = measureRun({ ...input, results, ratePerSecond: plan.load.ratePerSecond, atFullSpeed, background });
   const ofCheckers = checkerFigures(results);
   return { ...figures, ...keptOf(earlierFigures), ...defined({ cpu }), ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }) };

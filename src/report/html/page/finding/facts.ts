@@ -68,14 +68,15 @@ function leaderFacts(run: Run, atMs: number): string[] {
 }
 
 function faultFacts(run: Run, atMs: number): string[] {
-  const active = run.data.faults.filter(({ span }) => span !== undefined && span.fromMs <= atMs && atMs <= span.toMs);
+  const faults = run.data.faults.filter(({ isBackground }) => isBackground !== true);
+  const active = faults.filter(({ span }) => span !== undefined && span.fromMs <= atMs && atMs <= span.toMs);
   if (active.length > 0) {
     const list = active.map(
       (fault) => `${readable(fault.name)} (${readable(describeStruck(fault))}, since ${formatSeconds(fault.span?.fromMs ?? 0)})`,
     );
     return [`Faults active at that moment: ${list.join('; ')}.`];
   }
-  const past = run.data.faults.filter(({ span }) => span !== undefined && span.toMs < atMs);
+  const past = faults.filter(({ span }) => span !== undefined && span.toMs < atMs);
   const last = past.sort((a, b) => (a.span?.toMs ?? 0) - (b.span?.toMs ?? 0)).at(-1);
   if (last?.span === undefined) return [];
   return [
