@@ -27,7 +27,7 @@ const about: About = {
     '`always`: the query never lists a row. `eventually`: it lists none after the faults. `once`: an acknowledged action has exactly one effect, one with an unknown outcome at most one, and a refused one none.',
   broken: 'The rows, the actions that made them, and the faults on their connections at that time.',
   cannotSee:
-    'Rows that break `always` only between two queries. A query that never shows an id of its action, or only rows from before the load, is inconclusive.',
+    'Without an invariant, anything but wrong answers. Rows that break `always` only between two queries. A query that never shows an id of its action, or only rows from before the load, is inconclusive.',
   from: "The data tests of dbt, whose queries list the rows that break a rule, and Jepsen's set workload.",
 };
 
@@ -35,6 +35,8 @@ const stuckAdvice: Advice = {
   cause: 'A worker never reconnects after its connection broke, or nobody takes up the work that a fault interrupted.',
   fix: 'Reconnect and subscribe again after an error, give each call a timeout, and hand unfinished work out again.',
 };
+
+const ONLY_ANSWERS = 'The system has no invariant, so only the answers to its actions were checked.';
 
 export const invariants: Checker = {
   name: 'invariants',
@@ -100,8 +102,8 @@ export const invariants: Checker = {
 };
 
 function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
-  const { invariants: all = [] } = plan.workload;
-  if (all.length === 0) return { verdict: 'unknown', reason: 'the system has no invariants', findings: [] };
+  const { invariants: all } = plan.workload;
+  if (all === undefined) return { verdict: 'unknown', reason: 'the system has no invariants', findings: [] };
   const { calls, restart } = splitAtRestart(history);
   const actions = calls.filter(({ invocation }) => !all.some(({ f }) => f === invocation.f));
   const record = new ApplicationRecord(plan, history, actions, restart);
@@ -143,7 +145,8 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
     return { verdict: 'invalid', reason, findings, counts, ...undecided, ...stopped };
   }
   if (doubts.length > 0) return { verdict: 'unknown', reason: doubts.join('; '), findings, counts, ...stopped };
-  return { verdict: 'valid', findings, data: { summary: [...all.map(({ name }) => `"${name}" holds.`), ...answers.remarks] } };
+  const checked = all.length === 0 ? [ONLY_ANSWERS] : all.map(({ name }) => `"${name}" holds.`);
+  return { verdict: 'valid', findings, data: { summary: [...checked, ...answers.remarks] } };
 }
 
 /** A restart may repair a service, or make it lose more, so only the calls and queries before that control are judged. */

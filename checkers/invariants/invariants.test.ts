@@ -38,6 +38,17 @@ function checkWith(fields: object, invariant: InvariantPlan | InvariantPlan[], s
   return session.finish();
 }
 
+describe('without an invariant', () => {
+  it('says that only the answers were checked', () => {
+    expect(check([], pay(1))).toMatchObject({ verdict: 'valid', data: { summary: [expect.stringContaining('only the answers')] } });
+  });
+
+  it('decides nothing unless each action was acknowledged', () => {
+    expect(check([], pay(1, 'info'))).toMatchObject({ verdict: 'unknown', reason: 'pay was never acknowledged (reset)' });
+    expect(check([])).toMatchObject({ verdict: 'unknown', reason: 'no action was sent' });
+  });
+});
+
 describe('once', () => {
   it('agrees with the definition for any outcomes and effects', () => {
     const call = fc.record({ type: fc.constantFrom('ok', 'fail', 'info'), effects: fc.nat(2) });

@@ -40,7 +40,7 @@ export class Check {
     this.#definition = definition;
     this.#folder = folder;
     this.#shipped = shipped;
-    const { services, actions = {}, invariants = {} } = definition;
+    const { services, actions = {} } = definition;
     const count = Object.keys(services).length;
     this.#expect(count > 0 && count <= SERVICES_MAX, ['services'], `1 to ${SERVICES_MAX} services, got ${count}`);
     if (this.problems.length === 0) for (const [name, service] of Object.entries(services)) this.#service(name, service);
@@ -52,9 +52,7 @@ export class Check {
       command: this.#command.bind(this),
     }).all();
     const withClients = Object.values(services).filter(({ clients, client }) => clients ?? client !== undefined);
-    if (Object.keys(actions).length > 0)
-      this.#expect(Object.keys(invariants).length > 0, ['actions'], '`invariants` that check the actions, got none');
-    else
+    if (Object.keys(actions).length === 0)
       this.#expect(
         withClients.length === 1 && definition.invariants === undefined,
         [],

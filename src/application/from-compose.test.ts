@@ -39,6 +39,12 @@ it('lets a service need the one that is queried about its actions', () => {
   expect(servicesOf('services: { web: { image: peer }, db: { image: peer } }', calls)['web']?.needs).toEqual([]);
 });
 
+it('needs no invariant for its actions', () => {
+  servicesOf('services: { web: { image: w, ports: [80] } }', 'actions: { a: { service: web, request: GET / } }');
+  const definition = withCompose(readApplication(join(folder, 'system.yaml')), folder, builtInSystems);
+  expect(new Check(definition, folder, builtInSystems).problems).toEqual([]);
+});
+
 it('reads the override file beside the usual file, unless the files are listed', () => {
   writeFileSync(join(folder, 'compose.override.yaml'), 'services: { web: { image: other } }');
   onTestFinished(() => rmSync(join(folder, 'compose.override.yaml')));

@@ -49,7 +49,7 @@ export function applicationSchema(isModule: boolean): z.ZodType {
       services: [z.record(z.string(), service), 'Groups of like nodes, by name'],
       compose: [compose, 'A Compose file with further services'],
       actions: [z.record(z.string(), action), 'What clients do, by name'],
-      invariants: [z.record(z.string(), invariant), 'What must hold, by name'],
+      invariants: [z.record(z.string(), invariant), 'What must hold, by name. Without any, nothing checks the stored data'],
       ...keysOfTable('run', isModule),
     }),
   });

@@ -1,4 +1,5 @@
 /** The invariants of an application as a plan stores them, and what a history holds about their queries. */
+import { type Goal, goal } from './goal.ts';
 import { isJsonObject, type Json } from './json.ts';
 import type { HistoryEvent, NodeId } from './operation.ts';
 import type { Ms } from './time.ts';
@@ -100,4 +101,22 @@ export type StoppedLists = { readonly stoppedLists: readonly string[] };
 export function restartedByControl({ process, f, value }: HistoryEvent): NodeId[] | undefined {
   const restarted = process === 'nemesis' && f === 'phase' && isJsonObject(value) ? value['restarted'] : undefined;
   return Array.isArray(restarted) ? restarted.map(String) : undefined;
+}
+
+export const STORED_DATA_GOAL_ID = 'stored-data';
+
+/** The goal that stays open if an application has no invariant, so that each pass names this gap. Other systems do not have it. */
+export function storedDataGoals({ invariants }: { readonly invariants?: readonly InvariantPlan[] }): Goal[] {
+  if (invariants === undefined || invariants.length > 0) return [];
+  const text = {
+    id: STORED_DATA_GOAL_ID,
+    what: 'an invariant checks the stored data',
+    test: 'lost or duplicate effects (no invariant checks the stored data)',
+    lack: 'the system has no invariant',
+    advice: 'To check the stored data, add an invariant with `once` and a `query`',
+    required: false,
+    hasRemedy: true,
+    isShared: true,
+  } as const;
+  return [goal(text, false)];
 }

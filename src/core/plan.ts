@@ -254,6 +254,7 @@ export interface WorkloadPlan {
   readonly consistency?: ConsistencyLevel;
   /** What the system declares about its queues, if a checker of the run needs that. */
   readonly queue?: QueuePromises;
+  /** Present for every system with `actions`, and empty if that has no invariant. */
   readonly invariants?: readonly InvariantPlan[];
 }
 

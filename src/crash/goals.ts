@@ -112,7 +112,7 @@ export function loadGoals(program: Program, record: CrashRecord): Goal[] {
       ...outcome(okCount > 0 && plural(okCount, 'call'), `The action ${name} was never ${sentCount === 0 ? 'sent' : 'acknowledged'}.`),
     }),
   );
-  return [write, ...actions];
+  return [write, ...actions, ...program.openGoals];
 }
 
 function outcome(evidence: string | false, lack: string): Pick<Goal, 'evidence' | 'lack'> {

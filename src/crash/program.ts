@@ -2,6 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import {
   errorIn,
+  type Goal,
   isJsonObject,
   type Json,
   type Ms,
@@ -9,6 +10,7 @@ import {
   type Plan,
   packageUrl,
   parseJson,
+  storedDataGoals,
   type Verdict,
   worldNamed,
 } from '../core/index.ts';
@@ -35,6 +37,8 @@ export const checkExitCodes = { valid: 0, invalid: 41, timeout: 42, skipped: 43,
 
 export interface Program {
   readonly isSystem: boolean;
+  /** What its check cannot see in any state. */
+  readonly openGoals: readonly Goal[];
   /** Paths below the data folder, each with a disk of its own. */
   readonly disks: readonly string[];
   /** Whether its commands need capabilities in their sandbox. */
@@ -60,6 +64,7 @@ export function programOf(spec: ProgramSpec): Program {
   const fill = (command: string): string => command.replaceAll('{dir}', DATA_FOLDER);
   return {
     isSystem: false,
+    openGoals: [],
     disks: ['.'],
     isPrivileged: false,
     limitFor: (tookMs) => Math.max(10_000, 3 * tookMs),
@@ -94,6 +99,7 @@ function systemProgram(plan: Plan): Program {
   const command = `${isPrivileged ? ': >/dev/shm/used; FAULTLINE_NAMESPACES=$$ ' : ''}exec ${main}`;
   return {
     isSystem: true,
+    openGoals: storedDataGoals(plan.workload),
     disks: nodes.map(diskOf),
     isPrivileged,
     // The limit applies to each step of a trial.

@@ -101,7 +101,7 @@ const knobs = {
   operationTimeout: duration('Time limit for an operation with all its attempts'),
   timeLimit: duration('Planned duration of the load and the faults (the load phase); open goals can extend it'),
   readyTimeout: duration('Time limit for the start of a node'),
-  core: duration('Time limit of the majority phase; there is none with 0 or with `invariants`'),
+  core: duration('Time limit of the majority phase; there is none with 0 or with `actions`'),
   convergence: duration('Time limit after the heal until all nodes have the same data'),
   settle: duration('Time without load or faults before the final reads; default: that of the workload, or none'),
   finalReads: duration('How long the reads of every key on every node may make no progress; failed reads are tried again until then'),

@@ -35,6 +35,7 @@ export interface ApplicationDefinition
         readonly without?: readonly string[];
       };
   readonly actions?: Readonly<Record<string, ActionDefinition>>;
+  /** Without any, only the answers of the actions, crashes and recovery are checked. */
   readonly invariants?: Readonly<Record<string, InvariantDefinition>>;
 }
 

@@ -8,6 +8,7 @@ import {
   type RunSummary,
   type RunVerdict,
   type Systems,
+  storedDataGoals,
 } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
 import { explainFailure } from '../../report/index.ts';
@@ -120,7 +121,7 @@ export interface SeedFinding {
 
 /**
  * The result of a run that has a verdict. Figures are kept only if a gate needs them (`measured`), goals only if the run has aimed
- * at them, and a headline only if it did not pass: a campaign may have a million runs.
+ * at them or lacks an invariant, and a headline only if it did not pass: a campaign may have a million runs.
  */
 function seedResult(
   verdict: RunVerdict,
@@ -130,11 +131,12 @@ function seedResult(
   const { dir: _, figures, headline, explanation, goals = [], scenarios, ...summary } = summarize(verdict);
   const { outcome, faults, vacuous } = summary;
   const finding = firstFinding(verdict);
+  const keptGoals = plan.aims === undefined ? storedDataGoals(plan.workload) : goals;
   return {
     run: {
       ...summary,
       faults: faults.map(bare),
-      ...(plan.aims === undefined ? {} : { goals }),
+      ...((plan.aims !== undefined || keptGoals.length > 0) && { goals: keptGoals }),
       ...(summary.onlyScenario === undefined && outcome === 'pass' ? {} : defined({ scenarios })),
       reproduce: '',
       ...(outcome === 'pass' ? {} : defined({ headline })),

@@ -13,6 +13,7 @@ import {
   plural,
   type RunVerdict,
   readable,
+  STORED_DATA_GOAL_ID,
   type Starvation,
   whyUndecided,
 } from '../../core/index.ts';
@@ -104,7 +105,8 @@ function explainPass(verdict: RunVerdict): OutcomeText {
     ...sentencesOfNote(verdict.note),
   ];
   const [levels] = Object.values(results).flatMap((result) => levelsOf(result) ?? []);
-  const plain = results['invariants']?.verdict === 'valid' ? 'The invariants hold' : 'No checker found anything wrong';
+  const lacksInvariants = verdict.goals?.some(({ id }) => id === STORED_DATA_GOAL_ID) === true;
+  const plain = results['invariants']?.verdict === 'valid' && !lacksInvariants ? 'The invariants hold' : 'No checker found anything wrong';
   const otherwise = levels === undefined ? plain : `No anomaly that ${levels.consistency} forbids`;
   const ofChecks = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
   const knownCount = verdict.findings?.filter(isKnown).length ?? 0;

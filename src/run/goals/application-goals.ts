@@ -1,4 +1,4 @@
-/** The goals of a system with actions and invariants. They follow from the history of its run. */
+/** The goals of a system with actions. They follow from the history of its run. */
 import {
   type ClientEvent,
   type FaultReport,
@@ -8,6 +8,7 @@ import {
   isJsonObject,
   type Plan,
   restartsNodes,
+  storedDataGoals,
 } from '../../core/index.ts';
 import { formatCount, plural } from '../../report/index.ts';
 import { goal } from './goal.ts';
@@ -29,6 +30,7 @@ export function applicationGoals(plan: Plan, faults: readonly FaultReport[], his
     ...retryGoals(calls, faults),
     ...queryGoals(plan, history),
     ...setUpGoals(plan, history),
+    ...storedDataGoals(plan.workload),
   ];
 }
 
