@@ -43,5 +43,6 @@ export {
   takesNodeAway,
   upgrade,
 } from './schedules/index.ts';
-export { FAILOVER_NODES_MIN } from './selection.ts';
+export { FAILOVER_NODES_MIN, SILENT_OPTIONS } from './selection.ts';
+export { SILENT_GOAL_ID } from './silent-goal.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';

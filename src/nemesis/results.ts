@@ -16,6 +16,7 @@ import type { RunView } from './run-view.ts';
 import type { ScenarioRunner } from './runner.ts';
 import { describeMiss, rankOf, type ScenarioCase, type Standing } from './scenario-case.ts';
 import { groupGoals, unselectedResults, whyNoFailover } from './selection.ts';
+import { leftOutSilentGoals } from './silent-goal.ts';
 
 export interface ScenarioVerdict {
   readonly goals: readonly Goal[];
@@ -42,7 +43,7 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const listed = aims === undefined ? [] : standings.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
   const wasInterrupted = runner.cases.some(({ attempts }) => attempts.some(({ result }) => result === undefined));
   return {
-    goals: [...goals, ...longerOutageGoals(runner), ...groupGoals(run)],
+    goals: [...goals, ...longerOutageGoals(runner), ...leftOutSilentGoals(runner), ...groupGoals(run)],
     results: [...listed.map(({ result }) => result), ...unselectedResults(run)],
     remarks: run.hasViolation() || wasInterrupted ? remarks : [...remarks, ...moduleRemarks(listed)],
   };

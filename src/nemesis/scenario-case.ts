@@ -13,11 +13,11 @@ import {
   type ScenarioState,
   testOfScenarios,
 } from '../core/index.ts';
-import { adviceForTotalOutage, type Registration } from '../scenarios/index.ts';
+import { adviceForTotalOutage, type Registration, silentConnections } from '../scenarios/index.ts';
 import type { Replicas } from './replicas.ts';
 import type { RunView } from './run-view.ts';
 import type { CallResult, ScenarioChecks } from './scenario-call.ts';
-import { hasTurn, isLeftToAll, LEFT_TO_ALL, type Obstacle } from './selection.ts';
+import { hasTurn, isLeftToAll, LEFT_TO_ALL, type Obstacle, SILENT_OPTIONS } from './selection.ts';
 
 const PLACES_MAX = 100;
 /** Evidence names at most this many faults one by one. */
@@ -155,6 +155,7 @@ export class ScenarioCase {
     const lack = `it uses ${missing.join(', ')}, which this run does not generate`;
     if (first === 'kill-all') return { lack, advice: adviceForTotalOutage(this.view) };
     if (!this.view.tolerates(first)) return { lack, advice: `If the system survives it, let \`tolerates\` allow \`${first}\`` };
+    if (this.registration?.scenario === silentConnections) return { lack, advice: `For silent connections, use ${SILENT_OPTIONS}` };
     return { lack, advice: `Add ${first} to the faults` };
   }
 

@@ -37,6 +37,9 @@ export function whyNoFailover({ plan }: RunView): Obstacle {
 const ADVICE_FOR_GROUP =
   'For the scenarios, use the default faults and time limit, `nemesis: { scenarios: true }` in a suite, or --scenario all';
 
+/** Only the world `namespaces` can drop the packets of a connection. */
+export const SILENT_OPTIONS = '--scenario silent-connections --world namespaces';
+
 export const LEFT_TO_ALL: Obstacle = {
   lack: 'a default run leaves it out',
   advice: 'For the other scenarios, use --scenario all or --budget',

@@ -71,7 +71,12 @@ describe('a wrong service', () => {
 describe('a correct service', () => {
   const mention = /copier-1 exited with code 1, .* took a dependency away .*the source is away.* started again/;
   it.each([
-    ['retries for ever', {}, {}, /outages of up to 3\d\.\d s\n {2}not tested {2}longer outages\n.*--time-limit 10m/],
+    [
+      'retries for ever',
+      {},
+      {},
+      /outages of up to 3\d\.\d s\n {2}not tested {2}longer outages\n.*the scenario silent-connections\n.*--time-limit 10m/,
+    ],
     ['doubles its wait without a limit', { backoff: 2 }, {}, /PASS/],
     ['exits if its dependency stays down', { awayMs: 3000, whenAway: 'exit' }, {}, mention],
     ['does so, and needs many round trips for one success', { greetings: 5, backoff: 2, awayMs: 3000, whenAway: 'exit' }, {}, mention],

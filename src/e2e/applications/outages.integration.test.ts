@@ -66,6 +66,27 @@ it.each(['local', 'simulated'])('refuses a blackhole in the world %s with the re
   expect(code).toBe(254);
 });
 
+describe('silent connections', () => {
+  const options = '--scenario silent-connections --world namespaces';
+
+  it('are named with their command by a default pass, in the terminal, the summary and the verdict', async () => {
+    const file = system({});
+    const words = ['--system', file, '--rate', '5', '--world', 'simulated', '--seed', '1', '--reporter', 'text,markdown=summary.md'];
+    const { code, stdout, stderr } = await cli('run', ...words);
+    expect(code, stdout + stderr).toBe(0);
+    for (const output of [stdout, readFileSync(join(path, 'summary.md'), 'utf8'), latest('verdict.json')]) {
+      expect(output).toContain('the scenario silent-connections');
+      expect(output).toContain(`npx faultline run --system ${file} --rate 5 --seed 1 ${options}`);
+    }
+  });
+
+  it('name the world that they need', async () => {
+    const { code, stdout } = await cli('run', '--system', system({}), '--scenario', 'silent-connections', '--world', 'simulated');
+    expect(stdout).toContain(`For silent connections, use ${options}`);
+    expect(code).toBe(2);
+  });
+});
+
 it.each(['blackhole', 'fragment', 'pause-load'])('leaves the name %s to a module that has such a fault of its own', async (kind) => {
   const faults = { [kind]: { description: 'lists the ids', begin: { method: 'GET', path: '/ids' } } };
   const described = { ...JSON.parse(readFileSync(join(path, system({})), 'utf8')), faults };

@@ -19,6 +19,7 @@ import {
   timingOf,
   type Workload,
   whoServesWith,
+  worldNamed,
 } from '../../core/index.ts';
 import { FAILOVER_NODES_MIN, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
 import { causesFailovers, majorityServes } from '../../scenarios/index.ts';
@@ -82,12 +83,15 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
   if (only !== undefined && hasDefaultFaults) {
     const { scenario, isOnRequest } = scenarioNamed(only.name, system);
     const missing = scenario.uses.filter((name) => !namedKinds.includes(name) && !ofAllNodes.includes(name));
-    if (only.isRequired || isOnRequest !== true) wanted.push(...missing);
+    if (isOnRequest !== true) wanted.push(...missing);
   }
+  const requested = only?.isRequired === true ? faultsOnRequest(only.name, system).filter((name) => !namedKinds.includes(name)) : [];
+  wanted.push(...requested);
 
   const scenarioFaults = [...new Set(wanted)].filter((name) => {
     const kind = kindOf(name);
-    const isLeftOut = kind === '' || (system.catalog.defaultFaults !== undefined && !namedKinds.includes(kind));
+    const isNamed = namedKinds.includes(kind) || requested.includes(name);
+    const isLeftOut = kind === '' || (system.catalog.defaultFaults !== undefined && !isNamed);
     return !isLeftOut && support.tolerates(kind) && unmetByRandomFault(name, support) === undefined;
   });
   // A pause of the load breaks nothing, so even `defaultFaults` does not rule it out.
@@ -115,6 +119,12 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
     isChecked: true,
     ...defined({ only }),
   };
+}
+
+/** No list of default faults has those of a scenario that runs only on request, so naming the scenario names them too. */
+function faultsOnRequest(name: string, system: ResolvedSystem): readonly string[] {
+  const { scenario, isOnRequest } = scenarioNamed(name, system);
+  return isOnRequest === true ? scenario.uses : [];
 }
 
 /** The names of the services that get the failover scenarios. These follow acknowledged writes, so the workload must have some. */
@@ -169,7 +179,10 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
 /** The plan with this scenario instead of its faults. System, load and checks stay. Throws bad input for an unknown name. */
 export function withOnlyScenario(plan: PlanWithAims, name: string, system: ResolvedSystem): PlanWithAims {
   const { turns: _turns, ...stored } = plan.aims;
-  const aims: AimsPlan = { ...stored, isChecked: true, only: { name, isRequired: true }, added: [] };
+  const requested = worldNamed(plan.world).privateNamespaces ? faultsOnRequest(name, system) : [];
+  const missing = requested.filter((fault) => !stored.randomFaults.includes(fault) && stored.scenarioFaults?.includes(fault) !== true);
+  const faults = missing.length > 0 && { scenarioFaults: [...(stored.scenarioFaults ?? []), ...missing] };
+  const aims: AimsPlan = { ...stored, ...faults, isChecked: true, only: { name, isRequired: true }, added: [] };
   const safetyMs = neededTimeMs({ ...plan, aims }, system);
   return {
     ...plan,

@@ -1,6 +1,7 @@
-/** The commands with which every output ends a violation: its scenario alone, and `shrink`. */
+/** The commands with which every output ends a violation: its scenario alone, and `shrink`. A pass has one for silent connections. */
 import { join, relative } from 'node:path';
-import { defined, type Finding, type NextSteps, type Plan, type RunSummary } from '../../core/index.ts';
+import { defined, type Finding, type Goal, type NextSteps, type Plan, type RunSummary } from '../../core/index.ts';
+import { SILENT_GOAL_ID, SILENT_OPTIONS } from '../../nemesis/index.ts';
 import { quote } from '../../report/index.ts';
 import { causesFailovers, registry } from '../../scenarios/index.ts';
 import { runFiles } from '../../store/index.ts';
@@ -21,7 +22,7 @@ const LIMIT_OF_FAILOVERS = ' --time-limit 40s';
 export function nextStepsOf(violation: Violation): NextSteps | undefined {
   const { plan, first } = violation;
   const dir = violation.dir === undefined ? undefined : fromHere(violation.dir);
-  const variables = (plan.system.env ?? []).map((name) => ` --env ${quote(name)}`).join('');
+  const variables = variablesOf(plan);
   const base = violation.scenarioBase ?? (dir && `${runPlanIn(dir)}${variables}`);
   const names = plan.aims?.only === undefined ? (first?.scenarios ?? []).map(({ name }) => name) : [];
   const hasFailover = registry.some((each) => causesFailovers(each) && names.includes(each.scenario.name));
@@ -29,6 +30,21 @@ export function nextStepsOf(violation: Violation): NextSteps | undefined {
   const scenario = names.length > 0 ? base?.concat(SCENARIO_OPTION, quote(names.join(',')), limit) : undefined;
   const shrink = dir === undefined || plan.isShrunk === true ? undefined : `${shrinkOf(dir)}${variables}`;
   return (scenario ?? shrink) === undefined ? undefined : defined({ scenario, shrink, dir });
+}
+
+/**
+ * The goals, with the whole command for silent connections in place of its options. Without a
+ * `scenarioBase`, as in `sim`, the command names the system's file.
+ */
+export function withSilentCommand(goals: readonly Goal[], plan: Plan, scenarioBase: string | undefined): Goal[] {
+  const { from, name } = plan.system;
+  const ofSystem = `npx faultline run --system ${quote(from ?? name)}${variablesOf(plan)}`;
+  const base = scenarioBase?.replace(/ --world \w+/, '') ?? ofSystem;
+  // A run that is checked again has the command already.
+  const lacksCommand = ({ id, advice }: Goal): boolean => id === SILENT_GOAL_ID && !advice.includes('npx faultline');
+  return goals.map((goal) =>
+    lacksCommand(goal) ? { ...goal, advice: `For silent connections, on Linux: ${base} ${SILENT_OPTIONS}` } : goal,
+  );
 }
 
 /** The run, with commands for the folder that it is in now. Results are often copied from the machine that made them. */
@@ -50,6 +66,10 @@ function movedTo(dir: string, steps: NextSteps & { readonly dir: string }): Next
     shrink: steps.shrink?.replace(shrinkOf(steps.dir), () => shrinkOf(dir)),
     dir,
   });
+}
+
+function variablesOf({ system }: Plan): string {
+  return (system.env ?? []).map((name) => ` --env ${quote(name)}`).join('');
 }
 
 function runPlanIn(dir: string): string {

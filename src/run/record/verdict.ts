@@ -45,7 +45,7 @@ import { fullSpeed } from '../../scenarios/index.ts';
 import { excuseStarvation } from '../checks/starvation.ts';
 import { epochNameOf } from '../plan/systems.ts';
 import { type IsReadOnly, measureRun, type ServiceRecord } from './figures.ts';
-import { nextStepsOf } from './next-steps.ts';
+import { nextStepsOf, withSilentCommand } from './next-steps.ts';
 
 interface VerdictInput {
   readonly plan: Plan;
@@ -101,6 +101,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const first = leadingFinding(results)?.finding;
   const { dir, scenarioBase } = input;
   const nextSteps = outcome === 'violation' ? nextStepsOf({ plan, first, dir, scenarioBase }) : undefined;
+  const goals = input.goals && withSilentCommand(input.goals, plan, scenarioBase);
   const added = [...unseenSyncRemarks(first, input.faults), ...durabilityRemarks(first, input)];
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
@@ -121,7 +122,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     ),
     ops: countOperations(input.history),
     faults: input.faults,
-    ...defined({ goals: input.goals, scenarios: input.scenarios, onlyScenario: plan.aims?.only }),
+    ...defined({ goals, scenarios: input.scenarios, onlyScenario: plan.aims?.only }),
     reproduce: input.reproduce,
     ...defined({ nextSteps }),
     results,
