@@ -1,5 +1,5 @@
 /** A campaign as Markdown, for a step summary or a comment: the verdict, the gate, the runs, and the problems of runs that did not pass. */
-import { type Downtime, type GateResult, type GateState, type RunSummary, remediesOf } from '../core/index.ts';
+import type { Downtime, GateResult, GateState, RunSummary } from '../core/index.ts';
 import {
   brief,
   type CampaignDocument,
@@ -28,6 +28,7 @@ import {
   plural,
   type RunState,
   readable,
+  remedyRows,
   runStates,
   stateOfRun,
   sumOfCounts,
@@ -59,7 +60,6 @@ export function renderMarkdown(document: CampaignDocument): string {
   const others = runs.filter(({ onlyScenario }) => onlyScenario === undefined);
   const otherCount = sumOfCounts(counts) - ofScenarios.length;
   const badCount = counts.violation + counts.broken + counts.inconclusive;
-  const remedies = summary.outcome === 'pass' ? remediesOf(summary.goals) : [];
   const part = shard === undefined ? '' : `, shard ${shard}`;
   const parts = [
     `## ${exitCode === 0 ? '✅' : '❌'} Faultline: ${escapeMarkdown(suite)}${part}: ${outcomeTitle(summary).toUpperCase()}`,
@@ -72,7 +72,7 @@ export function renderMarkdown(document: CampaignDocument): string {
       ? []
       : [codeBlock([...(error.at === undefined ? [] : [error.at]), error.message].join('\n'))]),
     ...overviewRows(summary).flatMap(overviewSection),
-    ...(remedies.length === 0 ? [] : overviewSection({ label: 'try', lines: remedies })),
+    ...remedyRows(summary).flatMap(overviewSection),
     ...(gate === undefined ? [] : ['### Gate', gateTable(gate)]),
     ...(sometimes === undefined ? [] : ['### Sometimes assertions', escapeMarkdown(describeSometimes(sometimes))]),
     ...(ofScenarios.length === 0 ? [] : ['### Scenarios', scenarioTable(ofScenarios, repeatOf)]),

@@ -11,6 +11,7 @@ import {
   type KnownFinding,
   plural,
   type RunSummary,
+  remediesOf,
 } from '../../core/index.ts';
 import { nameRun } from './campaign.ts';
 import { describeDowntime, describeExcused, describeUnsent } from './downtime.ts';
@@ -65,6 +66,12 @@ function downtimeLines({ downtime, unsentCount = 0 }: Overview): string[] {
   const unsent = describeUnsent({ unsentCount });
   const ofAllRuns = downtime.run === undefined ? unsent : unsent && `in all runs, ${unsent}`;
   return [longest, describeExcused(downtime), ofAllRuns].filter((line) => line !== undefined);
+}
+
+/** How to test what a pass leaves open, if it has such advice. A campaign of one run has only the goals of that run. */
+export function remedyRows({ outcome, goals, runs }: Pick<CampaignSummary, 'outcome' | 'goals' | 'runs'>): OverviewRow[] {
+  const lines = outcome === 'pass' ? remediesOf(runs.length === 1 ? runs[0]?.goals : goals) : [];
+  return lines.length === 0 ? [] : [{ label: 'try', lines }];
 }
 
 /** A node with a known crash is started again. An entry for its missing answers would then only hide another bug. */
