@@ -13,6 +13,3 @@ const guides = ['simulation', 'histories', 'assertions', 'gates', 'reports'].map
 it.each(['docs/troubleshooting.md', ...courses, ...guides])('%s shows what its commands print', { timeout: 1_800_000 }, (name) =>
   followPage(name, { isCourse: courses.includes(name) }),
 );
-
-it('docs/guides/after-a-finding.md works in an install of the packed file', () =>
-  followPage('docs/guides/after-a-finding.md', { isCourse: true, isPacked: true }));

@@ -10,7 +10,7 @@ import { type CommandStep, excerpt, save, stepsOf, withoutNumbers } from './test
 const exitCodes: Readonly<Record<string, number>> = { PASS: 0, VIOLATION: 1, INCONCLUSIVE: 2, BROKEN: 255, invalid: 1 };
 const isWriting = process.env['FAULTLINE_WRITE_OUTPUT'] === '1';
 
-/** A course must show both a pass and a violation. `isPacked`: a shell runs each command, in an install of the packed file. */
+/** A course must show both a pass and a violation. `isPacked`: a shell runs each command as written, in an install of the packed file. */
 export async function followPage(name: string, { isCourse = false, isPacked = false } = {}): Promise<void> {
   const page = readFileSync(join(repository, name), 'utf8');
   const steps = stepsOf(page);
@@ -39,7 +39,8 @@ export async function followPage(name: string, { isCourse = false, isPacked = fa
       const verdict = verdictOf(text);
       expect([verdictOf(stdout), code], `${step.command}\n${stdout}${stderr}`).toEqual([verdict, exitCodes[verdict] ?? 0]);
       const printed = excerpt(stdout, text);
-      if (isReal || withoutNumbers(printed) === withoutNumbers(text)) continue;
+      const stablePart = isReal ? headlineOf : withoutNumbers;
+      if ((isReal && !isPacked) || stablePart(printed) === stablePart(text)) continue;
       if (!isWriting) expect(printed, `${step.command}: FAULTLINE_WRITE_OUTPUT=1 updates the page`).toBe(text);
       written = written.slice(0, offset - page.length) + printed + page.slice(offset + text.length);
       writeFileSync(join(repository, name), written);
@@ -60,6 +61,12 @@ function moved(folder: string): string {
 /** The last outcome, because a campaign prints its own after those of its runs. Without any, the first word. */
 function verdictOf(text: string): string {
   return text.match(/^(?:PASS|VIOLATION|INCONCLUSIVE|BROKEN)/gm)?.at(-1) ?? /[A-Za-z]+/.exec(text)?.[0] ?? '';
+}
+
+/** Of a run on real processes, only the last headline repeats, and not the counts at its end. */
+function headlineOf(text: string): string {
+  const headline = text.match(/^(?:PASS|VIOLATION|INCONCLUSIVE|BROKEN).*/gm)?.at(-1) ?? '';
+  return withoutNumbers(headline.replace(/(?<=does not hold).*/, ''));
 }
 
 /** No result may depend on the load of the machine. So `shrink` gets ample time, and a run on real processes is simulated. */
