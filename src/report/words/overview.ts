@@ -54,8 +54,8 @@ export function overviewRows(overview: Overview, isShown: (finding: Listed) => b
     { label: 'may hide', lines: [...new Set(known.flatMap(({ mayHide }) => mayHide ?? []))] },
     { label: 'expected', lines: findings.filter(({ expected }) => expected === true).map(describe) },
     { label: 'not seen', lines: unmatched.map((entry) => `the known finding { ${formatFields(entry)} }`) },
-    { label: 'not tested', lines: notTested === undefined ? [] : [notTested] },
     { label: 'downtime', lines: downtimeLines(overview) },
+    { label: 'not tested', lines: notTested === undefined ? [] : [notTested] },
   ];
   return rows.filter(({ lines }) => lines.length > 0);
 }
