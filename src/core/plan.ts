@@ -69,6 +69,8 @@ export interface AimsPlan {
   readonly hasFailovers?: true;
   /** Only if a system with services gets the scenarios for applications: the longest outage of each depth, in rising order. */
   readonly outagesMs?: readonly Ms[];
+  /** The time that such a system gets for `repeated-stalls`, beyond its time limit. Absent if the run keeps the scenarios of earlier releases. */
+  readonly stallsMs?: Ms;
   /** The names of further random faults, which only the scenarios that need them inject. They have no goals of their own. */
   readonly scenarioFaults?: readonly string[];
   /** Which of the scenarios for databases the run has: those of a default run, or all. With `all`, no failover is left out for lack of time. */

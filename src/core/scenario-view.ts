@@ -139,6 +139,8 @@ export interface LinkTraffic {
   readonly hasReplies: boolean;
   /** When a caller has last closed a connection whose request was stuck, or answered a client with a 5xx. On the clock of the history. */
   readonly gaveUpAtMs?: Ms;
+  /** The same, for closed connections alone. */
+  readonly abandonedAtMs?: Ms;
 }
 
 /** @experimental A random fault by its name, like `kill-leader`. */

@@ -8,6 +8,7 @@ import { gracefulStop, startWithoutDependency } from './application/life-cycle.t
 import { dependencyDown, dependencyStall } from './application/outages.ts';
 import { splitReplies, truncatedReplies } from './application/partial-replies.ts';
 import { repeatedKills } from './application/repeated-kills.ts';
+import { ALL_STALLS_MS, repeatedStalls } from './application/repeated-stalls.ts';
 import { resetStorm } from './application/reset-storm.ts';
 import { rollingPause } from './application/rolling-pause.ts';
 import { silentConnections } from './application/silent-connections.ts';
@@ -44,6 +45,8 @@ export interface Registration {
   readonly isClosing?: true;
   /** A run of this scenario alone has it once at each place, because a second time would show nothing more. */
   readonly isOnce?: true;
+  /** The time limit of a run of this scenario alone, if it needs more repeats than others. */
+  readonly aloneMs?: number;
   /** Many correct systems fail it, so `all` does not add its fault to the defaults. */
   readonly isOnRequest?: true;
 }
@@ -98,6 +101,7 @@ export const registry: readonly Registration[] = [
   { scenario: splitReplies, group: 'application' },
   { scenario: truncatedReplies, group: 'application' },
   { scenario: dependencyStall, group: 'application' },
+  { scenario: repeatedStalls, group: 'application', aloneMs: ALL_STALLS_MS },
   { scenario: gracefulStop, group: 'application' },
   { scenario: dependencyDown, group: 'application' },
   { scenario: startWithoutDependency, group: 'application' },
@@ -111,6 +115,7 @@ export const registry: readonly Registration[] = [
 export { dependenciesIn, type Outage } from './application/outages.ts';
 export { hasSleptThroughTruncations, SPLIT_MS, TRUNCATION_MS } from './application/partial-replies.ts';
 export { isWorthRepeating } from './application/repeated-kills.ts';
+export { ALL_STALLS_MS, type ShortStall, STALL_MAX_MS, showsGivingUp } from './application/repeated-stalls.ts';
 export { linksToReset, nextReset } from './application/reset-storm.ts';
 export { longestSleepMs } from './application/sleeping-worker.ts';
 export { adviceForTotalOutage } from './coverage/total-outage.ts';
@@ -126,6 +131,7 @@ export {
   laggingVoter,
   majorityServes,
   repeatedKills,
+  repeatedStalls,
   resetStorm,
   rollingPause,
   silentConnections,

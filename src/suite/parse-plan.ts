@@ -292,6 +292,7 @@ const plan = z.strictObject({
       intervalMs: z.exactOptional(ms),
       hasFailovers: z.exactOptional(z.literal(true)),
       outagesMs: z.exactOptional(z.array(ms).min(1)),
+      stallsMs: z.exactOptional(ms),
       scenarioFaults: z.exactOptional(z.array(name)),
       databaseScenarios: z.exactOptional(z.enum(['default', 'all'])),
       allowsFullSpeed: z.exactOptional(z.literal(true)),

@@ -38,8 +38,10 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const own = keptOf(entry, fixed);
   const kept = realProcesses || own.isMovable ? unhurried(own, entry, seed, systems) : own;
   const { nemesis } = entry;
-  if (nemesis.kind !== 'random' || fixedNodesOf(system) !== undefined)
-    return resolvePlan(swarmPlan(entry, seed, 'swarm', kept, systems, world), systems);
+  if (nemesis.kind !== 'random') return resolvePlan(swarmPlan(entry, seed, 'swarm', kept, systems, world), systems);
+  const extent = isSeedOfAllScenarios(seed, { isSimulated: !realProcesses }) && { hasAllScenarios: true as const };
+  if (fixedNodesOf(system) !== undefined)
+    return resolvePlan(swarmPlan({ ...entry, nemesis: { ...nemesis, ...extent } }, seed, 'swarm', kept, systems, world), systems);
 
   const config = drawSettings(system, seed, { ...system.config, ...entry.system.config }, kept.config);
   if (nemesis.only !== undefined)
@@ -52,7 +54,6 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const only = kept.faults.only ?? deepFaults(system, support, nodes.length);
   if (isSeedOfScenarios(seed, support)) {
     const randomFaults = [...new Set([...nemesis.randomFaults, ...drawFurtherFaults(seed, only, support)])];
-    const extent = isSeedOfAllScenarios(seed, support) && { hasAllScenarios: true as const };
     const plan = variedScenarios({ ...varied, nemesis: { ...nemesis, ...extent, randomFaults } }, seed, kept, systems, world);
     if (plan !== undefined) return resolvePlan(plan, systems);
   }

@@ -29,8 +29,8 @@ export function simStrategiesOf(entry: SuiteEntry, flags: SubjectFlags, { system
   // A swarm may draw the nodes that the entry lacks for its faults. Any other error comes again with the first seed.
   const plain = orUndefined(() => drawPlan(entry, firstSeed, 'random', {}, systems));
   if (plain === undefined) return { usual: 'swarm' };
-  // A system with services has no cluster to draw.
-  if (fixedNodesOf(plain.system) !== undefined) return { usual: 'random' };
+  // A system with services has no cluster to draw, so `deep` only gives some of its seeds more stalls.
+  if (fixedNodesOf(plain.system) !== undefined) return { usual: 'random', ofScenarios: 'deep' };
   const hasFailovers = plain.plan.aims?.hasFailovers === true;
   if (isBuiltIn) return { usual: 'swarm', ofScenarios: hasFailovers ? 'deep' : 'swarm' };
   return { usual: 'swarm', ofScenarios: hasFailovers ? 'deep' : 'random', plainSeed: firstSeed };

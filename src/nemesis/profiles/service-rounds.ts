@@ -34,6 +34,7 @@ import { hasGroup } from '../selection.ts';
 import { deeperOutages, furtherScenario, outagesOfFirstRound, partialReplies, playShared, stallOfFirstRound } from './depths.ts';
 import { failoversOfServices } from './failovers.ts';
 import { awaitLoad, type ServiceTurn, turnDurationMs, turnsOf } from './service-turns.ts';
+import { Stalls } from './stalls.ts';
 
 const ROUND_MAX_MS: Ms = 20_000;
 /** Truncated replies break connections too, so they replace this much of the other resets. */
@@ -52,6 +53,7 @@ interface Slot {
   readonly lengthMs: Ms;
   /** The round takes as long as it needs. In any other, faults are shortened or left out to fit. */
   readonly isWholeRound: boolean;
+  readonly stalls: Stalls;
 }
 
 export const serviceRounds: Schedule<ScenarioRunner> = {
@@ -67,13 +69,14 @@ export const serviceRounds: Schedule<ScenarioRunner> = {
     let isFirstRound = true;
     const roundMs = Math.min(runner.endMs, ROUND_MAX_MS);
     const shareSum = parts.reduce((sum, { share }) => sum + share, 0);
+    const stalls = new Stalls(runner);
     let isWholeRound = view.pursuesGoals;
     yield* awaitLoad(runner);
     yield* failoversOfServices(runner);
     do {
       const fromMs = view.nowMs();
       for (const { faults, share, run } of parts) {
-        yield* run({ faults, lengthMs: (roundMs / shareSum) * share, isWholeRound }, runner);
+        yield* run({ faults, lengthMs: (roundMs / shareSum) * share, isWholeRound, stalls }, runner);
       }
       if (isWholeRound) yield* outagesOfFirstRound(runner);
       if (isFirstRound) for (const place of runner.placesOf(silentConnections)) yield* runner.play(silentConnections, place);
@@ -93,7 +96,7 @@ function partsOf(faults: readonly ChosenFault[]): Part[] {
   const parts = [
     { faults: resets, share: 0.35, run: resetLinks },
     // A service that was partitioned has work waiting, so the pause that follows finds it busy.
-    { faults: [...partitions, ...others], share: 0.35, run: visitServices },
+    { faults: [...partitions, ...others], share: 0.35, run: stallServices },
     { faults: restarts, share: 0.3, run: visitServices },
   ];
   return parts.filter((part) => part.faults.length > 0);
@@ -121,14 +124,19 @@ function* splitMeanwhile({ from, to }: LinkView, runner: ScenarioRunner): Script
   yield* asScenario(splitReplies.name, inject({ kind: 'fragment', from: to.name, to: from.name }));
 }
 
+function* stallServices(slot: Slot, runner: ScenarioRunner): Script {
+  yield* visitServices(slot, runner);
+  if (slot.isWholeRound) yield* slot.stalls.repeat();
+}
+
 /** Half of a turn's time is for its fault, and half for the repeats. */
-function* visitServices({ faults, lengthMs, isWholeRound }: Slot, runner: ScenarioRunner): Script {
+function* visitServices({ faults, lengthMs, isWholeRound, stalls }: Slot, runner: ScenarioRunner): Script {
   const { view } = runner;
   const turns = turnsOf(faults, view);
   const endMs = view.nowMs() + lengthMs;
   const halfTurnMs = lengthMs / turns.length / 2;
   for (const turn of turns) {
-    if (isWholeRound) yield* wholeFault(turn, runner);
+    if (isWholeRound) yield* wholeFault(turn, stalls, runner);
     else yield* shortenedFault(turn, Math.max(instantMs, halfTurnMs), view);
     const repeats = { ...turn, name: turn.service.name, untilMs: view.nowMs() + halfTurnMs, isWholeRound };
     if (isWorthRepeating(turn.fault)) yield* runner.play(repeatedKills, repeats);
@@ -136,7 +144,7 @@ function* visitServices({ faults, lengthMs, isWholeRound }: Slot, runner: Scenar
   }
 }
 
-function* wholeFault({ service, fault }: ServiceTurn, runner: ScenarioRunner): Script {
+function* wholeFault({ service, fault }: ServiceTurn, stalls: Stalls, runner: ScenarioRunner): Script {
   const { view } = runner;
   const isPause = fault.kind === 'pause' && !fault.isBurst;
   const rolling = runner.placesOf(rollingPause).find((place) => place.service === service);
@@ -149,7 +157,7 @@ function* wholeFault({ service, fault }: ServiceTurn, runner: ScenarioRunner): S
   const forMs = turnDurationMs(service, fault, view);
   const scenario = scenarioOfTurn({ service, fault }, runner);
   const showsMore = service.nodes.length > 1 || forMs > view.usualDurationMs || linksOf(service, view).length === 0;
-  if (scenario === undefined || showsMore) yield* underLoad(fault.drawAt(service), forMs);
+  if (scenario === undefined || showsMore) yield* stalls.ofTurn({ service, fault }, forMs) ?? underLoad(fault.drawAt(service), forMs);
   if (scenario !== undefined) yield* scenario;
 }
 

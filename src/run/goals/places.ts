@@ -26,9 +26,10 @@ export function linksInUse(services: readonly ServicePlan[], activity: Activity,
       const isBusy = inLoad > 1 && gapMs <= BUSY_GAP_MAX_MS;
       const place = placeOfLink(from.name || 'node', to.name || 'node');
       const roundTrips = Math.min(ROUND_TRIPS_MAX, Math.max(1, Math.round(activity.requestsPerOperation(own))));
-      const gaveUpAtMs = Math.max(...own.flatMap((use) => [use.lastAbandonedAtMs ?? 0, activity.serverErrorAtMs.get(use.from) ?? 0]));
+      const abandonedAtMs = Math.max(...own.map((use) => use.lastAbandonedAtMs ?? 0));
+      const gaveUpAtMs = Math.max(abandonedAtMs, ...own.map((use) => activity.serverErrorAtMs.get(use.from) ?? 0));
       const useCount = sum('requests') + sum('pushes');
-      return [{ from, to, place, useCount, gaveUpAtMs, gapMs, isBusy, roundTrips, hasReplies: sum('replies') > 0 }];
+      return [{ from, to, place, useCount, gaveUpAtMs, abandonedAtMs, gapMs, isBusy, roundTrips, hasReplies: sum('replies') > 0 }];
     }),
   );
 }

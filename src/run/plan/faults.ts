@@ -48,9 +48,9 @@ export function faultsOf(
   const hasScenarios = nemesis.hasScenarios === true && !isPaced && !isQuick;
   const hasDefaultFaults = open?.includes('faults') === true;
   const extent = nemesis.hasAllScenarios === true ? 'all' : 'default';
-  const databaseScenarios = isAlone || (hasDefaultFaults && hasOldBaseline !== true) ? extent : undefined;
+  const newScenarios = isAlone || (hasDefaultFaults && hasOldBaseline !== true) ? extent : undefined;
   const allowsFullSpeed = open?.includes('rate') === true || (load.ratePerSecond ?? 0) === 0;
-  const ofScenarios = hasScenarios ? scenarioAimsOf({ ...schedule, only, hasDefaultFaults, databaseScenarios, allowsFullSpeed }) : {};
+  const ofScenarios = hasScenarios ? scenarioAimsOf({ ...schedule, only, hasDefaultFaults, newScenarios, allowsFullSpeed }) : {};
   const isDrawn = request.services === undefined && ofScenarios.hasFailovers !== true && !isAlone;
   return {
     faults: isDrawn ? unroll(script) : [],

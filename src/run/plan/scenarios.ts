@@ -22,7 +22,7 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { FAILOVER_NODES_MIN, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
-import { causesFailovers, majorityServes } from '../../scenarios/index.ts';
+import { ALL_STALLS_MS, causesFailovers, majorityServes } from '../../scenarios/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { canHaveRoles, clientCountFor } from '../clients/roles.ts';
 import { faultsOfDatabaseScenarios } from './database-scenarios.ts';
@@ -35,6 +35,8 @@ const LONG_TIMEOUT_FAILOVERS = 6;
 const ROUND_FAILOVERS = 28;
 const TIME_LIMIT_MIN_MS: Ms = 28_000;
 const TIME_LIMIT_MAX_MS: Ms = 60_000;
+/** The repeated stalls add this share of the time limit, until they have all that they need. It makes a default run a seventh longer. */
+const STALLS_SHARE = 0.24;
 const POLL_MIN_MS: Ms = 25;
 const POLL_MAX_MS: Ms = 200;
 
@@ -59,8 +61,8 @@ interface ScenarioRequest extends Subject {
   readonly randomFaults: readonly string[];
   /** Whether the user has named no faults. */
   readonly hasDefaultFaults: boolean;
-  /** Undefined if the run keeps the scenarios of earlier releases. */
-  readonly databaseScenarios: AimsPlan['databaseScenarios'];
+  /** The extent of the scenarios for databases, and of the repeated stalls. Undefined if the run keeps the scenarios of earlier releases. */
+  readonly newScenarios: 'default' | 'all' | undefined;
   readonly allowsFullSpeed: boolean;
   readonly safetyMs: Ms;
   readonly only: ScenarioSelection | undefined;
@@ -96,7 +98,7 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
   });
   // A pause of the load breaks nothing, so even `defaultFaults` does not rule it out.
   if (services !== undefined && !Object.hasOwn(support.faults, 'pause-load')) scenarioFaults.push('pause-load');
-  const databaseScenarios = services === undefined ? request.databaseScenarios : undefined;
+  const databaseScenarios = services === undefined ? request.newScenarios : undefined;
   const usesDatabaseFaults =
     databaseScenarios !== undefined && (only === undefined || scenarioNamed(only.name, system).group === 'database');
   if (usesDatabaseFaults) {
@@ -115,6 +117,7 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
     ...(faultsWithPurpose.length > 0 && { faultsWithPurpose }),
     ...(hasFailovers && { hasFailovers }),
     ...(services !== undefined && { outagesMs: outagesWithin(safetyMs, support.isSimulated) }),
+    ...defined({ stallsMs: stallsMsOf(request) }),
     ...(scenarioFaults.length > 0 && { scenarioFaults }),
     isChecked: true,
     ...defined({ only }),
@@ -125,6 +128,11 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
 function faultsOnRequest(name: string, system: ResolvedSystem): readonly string[] {
   const { scenario, isOnRequest } = scenarioNamed(name, system);
   return isOnRequest === true ? scenario.uses : [];
+}
+
+function stallsMsOf({ services, newScenarios, only, safetyMs }: ScenarioRequest): Ms | undefined {
+  if (services === undefined || newScenarios === undefined || only !== undefined) return undefined;
+  return newScenarios === 'all' ? ALL_STALLS_MS : Math.min(ALL_STALLS_MS, Math.round(STALLS_SHARE * safetyMs));
 }
 
 /** The names of the services that get the failover scenarios. These follow acknowledged writes, so the workload must have some. */
@@ -211,6 +219,7 @@ function neededTimeMs({ aims, phases, system: { config, services } }: Plan, syst
   const longestMs = timingOf(system, config).failoverMs[1];
   if (aims?.only !== undefined) {
     const named = scenarioNamed(aims.only.name, system);
+    if (named.aloneMs !== undefined) return named.aloneMs;
     const mayFailOver = causesFailovers(named) || (named.group === undefined && services === undefined);
     if (mayFailOver) return Math.min(ALONE_MS.failoverMax, Math.max(ALONE_MS.failoverMin, ALONE_FAILOVERS * longestMs));
     return services === undefined ? ALONE_MS.ofCluster : ALONE_MS.ofServices;

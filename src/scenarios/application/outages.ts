@@ -78,25 +78,16 @@ function* runOutage({ isIdle }: Outage, outage: ScenarioSteps<InjectedFault[]>, 
   if (isIdle) for (const fault of faults) yield* heal(fault);
 }
 
-function* stall(
-  { services, boundMs, isIdle }: Outage,
-  { view, inject, sleep, waitFor }: FullScenarioContext,
-): ScenarioSteps<InjectedFault[]> {
-  const incoming = (): LinkView[] => view.links().filter(({ from, to }) => from !== to && services.includes(to));
+function* stall(outage: Outage, context: FullScenarioContext): ScenarioSteps<InjectedFault[]> {
+  const { services, boundMs, isIdle } = outage;
+  const { view, sleep, waitFor } = context;
+  const incoming = (): LinkView[] => linksInto(services, view);
   const fromMs = view.nowMs();
-  const faults: InjectedFault[] = [];
-  // If all connections stalled at one instant, nearly all would do so at the first statement of a call.
-  if (!isIdle && view.allows('hold')) {
-    for (const { from, to } of incoming()) faults.push(yield* inject({ kind: 'hold', from: from.name, to: to.name, distinct: true }));
-    yield* sleep(SPREAD_MS);
-  }
-  for (const { name, nodes } of services) {
-    faults.push(yield* inject({ kind: 'partition', shape: nodes.length === 1 ? 'isolate' : 'halves', target: name }));
-  }
+  const faults = yield* beginStall(outage, context);
 
   const leastEndMs = view.nowMs() + boundMs * STALL_SHARE_MIN;
   const lastEndMs = fromMs + boundMs;
-  const hasGivenUp = ({ gaveUpAtMs = 0 }: LinkView): boolean => gaveUpAtMs - view.activity.loadFromMs > fromMs;
+  const hasGivenUp = (link: LinkView): boolean => hasGivenUpSince(fromMs, link, view);
   const haveAllGivenUp = (): boolean => !isIdle && incoming().length > 0 && incoming().every(hasGivenUp);
   yield* waitFor(haveAllGivenUp, Math.max(0, lastEndMs - view.nowMs()));
   // The clean-up after a timeout, like a rollback, must time out as well.
@@ -104,6 +95,33 @@ function* stall(
   const endMs = Math.min(lastEndMs, Math.max(leastEndMs, wantedEndMs));
   yield* sleep(Math.max(0, endMs - view.nowMs()));
   return faults;
+}
+
+export function* beginStall(
+  { services, isIdle }: Pick<Outage, 'services' | 'isIdle'>,
+  { view, inject, sleep }: FullScenarioContext,
+): ScenarioSteps<InjectedFault[]> {
+  const faults: InjectedFault[] = [];
+  // If all connections stalled at one instant, nearly all would do so at the first statement of a call.
+  if (!isIdle && view.allows('hold')) {
+    for (const { from, to } of linksInto(services, view)) {
+      faults.push(yield* inject({ kind: 'hold', from: from.name, to: to.name, distinct: true }));
+    }
+    yield* sleep(SPREAD_MS);
+  }
+  for (const { name, nodes } of services) {
+    faults.push(yield* inject({ kind: 'partition', shape: nodes.length === 1 ? 'isolate' : 'halves', target: name }));
+  }
+  return faults;
+}
+
+function linksInto(services: readonly ServiceView[], view: FullScenarioView): LinkView[] {
+  return view.links().filter(({ from, to }) => from !== to && services.includes(to));
+}
+
+/** `sinceMs`: since the load began. */
+export function hasGivenUpSince(sinceMs: number, { gaveUpAtMs = 0 }: LinkView, view: FullScenarioView): boolean {
+  return gaveUpAtMs - view.activity.loadFromMs > sinceMs;
 }
 
 function* keepDown({ services, boundMs }: Outage, { inject, sleep }: FullScenarioContext): ScenarioSteps<InjectedFault[]> {
