@@ -143,7 +143,7 @@ export interface CampaignSummary {
   readonly notTested?: string;
   /** The longest downtime of all runs that have figures, without entries that expect a violation. `run` is absent if there is only one. */
   readonly downtime?: Downtime & { readonly run?: RunName };
-  /** The sum over the same runs. Absent if it is 0. */
+  /** The sum over the same runs. Absent if `downtime` is. */
   readonly unsentCount?: number;
   /** For merged shards: the commands that run what is missing. */
   readonly rerun?: readonly string[];

@@ -14,6 +14,6 @@ export class DowntimeTally {
   result(namesRun: boolean): Pick<CampaignSummary, 'downtime' | 'unsentCount'> {
     if (this.#longest === undefined) return {};
     const { downtime, run } = this.#longest;
-    return { downtime: namesRun ? { ...downtime, run } : downtime, ...(this.#unsentCount > 0 && { unsentCount: this.#unsentCount }) };
+    return { downtime: namesRun ? { ...downtime, run } : downtime, unsentCount: this.#unsentCount };
   }
 }

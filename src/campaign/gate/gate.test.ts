@@ -168,6 +168,7 @@ describe('the limits of a gate', () => {
       outcome: 'pass',
       exitCode: 0,
       downtime: goodFigures.downtime,
+      unsentCount: 0,
     });
   });
 });

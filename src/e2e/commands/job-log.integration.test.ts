@@ -76,7 +76,7 @@ describe.each([
   it('folds the details of each run if the CI system can fold', () => {
     expect(log.isBalanced).toBe(true);
     const runs = [
-      'PASS  jobs-good seed 1: Linearizable and safe under 2 faults',
+      expect.stringMatching(/^PASS {2}jobs-good seed 1: Linearizable and safe under 2 faults; downtime [\d.]+ ms$/),
       expect.stringMatching(/^VIOLATION {2}jobs-bad seed 1: .* without asking whether it still led$/),
       'EXPECTED  jobs-control seed 1: the expected bug was found',
     ];
@@ -120,8 +120,8 @@ describe('the log of a job', () => {
     const suite = writeSuite(folder.path, 'kite', ['{ name: good, seeds: 1..2 }']);
     const { stdout } = await runCliWith({ BUILDKITE: 'true' }, folder.path, 'run', suite, '--world', 'simulated');
     expect(stdout.match(/^(?:---|\+\+\+) .*$/gm)).toEqual([
-      '--- PASS  kite-good seed 1: Linearizable and safe under 2 faults',
-      '--- PASS  kite-good seed 2: Linearizable and safe under 2 faults',
+      expect.stringMatching(/^--- PASS {2}kite-good seed 1: Linearizable and safe under 2 faults; downtime /),
+      expect.stringMatching(/^--- PASS {2}kite-good seed 2: Linearizable and safe under 2 faults; downtime /),
       '+++ PASS  Nothing wrong was found in 2 runs',
     ]);
   });

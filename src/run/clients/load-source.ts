@@ -93,7 +93,8 @@ class DrawnLoad implements LoadSource {
     const dueMs = this.#after(this.#nextAtMs, gap);
     // Time in which Faultline held the operation back is not the system's.
     const answeredAtMs = Math.max(this.#endedAtMs, this.#nextAtMs) + waitedMs;
-    if (meanGap > 0) this.unsentCount += Math.max(0, answeredAtMs - gap - dueMs) / meanGap;
+    const skippedMs = Math.min(waitedMs, Math.max(0, answeredAtMs - gap - dueMs));
+    if (meanGap > 0) this.unsentCount += skippedMs / meanGap;
     this.#endedAtMs = nowMs;
     // A client that is more than one gap behind skips what it missed. Otherwise an outage would end in a burst.
     this.#nextAtMs = Math.max(dueMs, nowMs - gap);
