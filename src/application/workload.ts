@@ -78,10 +78,20 @@ export function actionsWorkload(actions: Readonly<Record<string, ActionDefinitio
     description: 'The actions of the application keep its invariants.',
     checkers: ['invariants'],
     invariants: invariants.map(({ query, at, isForEachId, ...stored }) => stored),
+    lookups: lookupsAmong(actions, invariants),
     operations: forRun().operations,
     forRun,
     finalReads,
   };
+}
+
+/** The actions that only send GET or HEAD, and whose effect no invariant counts. None if that is true of all, which would leave no write. */
+function lookupsAmong(actions: Readonly<Record<string, ActionDefinition>>, invariants: readonly Invariant[]): string[] {
+  const isSafe = ({ request }: Pick<ActionDefinition, 'request'>): boolean => typeof request === 'string' && /^(?:GET|HEAD) /.test(request);
+  const lookups = Object.entries(actions).filter(
+    ([f, action]) => (action.steps ?? [action]).every(isSafe) && !invariants.some((invariant) => invariant.action === f),
+  );
+  return lookups.length === Object.keys(actions).length ? [] : lookups.map(([f]) => f);
 }
 
 /** The operations of one run. Its clients share the next id, and the ids that were acknowledged. */

@@ -111,6 +111,8 @@ export interface Workload {
   readonly settleMs?: number;
   /** For the workload that is made of a system's `actions`. */
   readonly invariants?: readonly InvariantPlan[];
+  /** For the same workload: the actions that only read, by their form. Their answers do not end a downtime. */
+  readonly lookups?: readonly string[];
 }
 
 /** An operation of the workload. `key` is absent if the operation is keyless. Default of `value`: null. */

@@ -54,6 +54,8 @@ export interface ExecutorOptions {
    * `isSilent`: the load gets no answers now, so its earlier writes prove nothing.
    */
   judgeRecovery(done: (hasRecovered: boolean) => void, isSilent: boolean): void;
+  /** Whether a node with a known hang may be restarted soon. That ends by itself. Default: no. */
+  awaitsKnownHang?(): boolean;
   /** A script has thrown. The caller must end the run with `healAll`. */
   failed(error: Error): void;
 }
@@ -279,6 +281,7 @@ export class Executor {
     const { view, clock } = this.#options;
     const { plan, activity } = view;
     yield* this.#awaitTimedFaults();
+    while (this.#options.awaitsKnownHang?.() === true) yield* this.#sleep(CONDITION_POLL_MS);
     const sinceMs = Math.max(this.#lastEndMs, activity.lastFaultEndMs, activity.loadFromMs);
     const idleNodes = (): NodeId[] => plan.system.nodes.filter((node) => activity.workedAtMs(node) <= sinceMs);
     const allWork = (): boolean => idleNodes().every((node) => this.#quiet.has(node));

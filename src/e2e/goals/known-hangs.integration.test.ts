@@ -52,6 +52,9 @@ describe('a known hang of a replica', () => {
     const [first, second] = restartsOf(run);
     const [finding] = run.verdict.results['liveness']?.findings ?? [];
     expect(finding?.when?.toMs).toBeCloseTo(first?.beganAtMs ?? 0, 0);
+    // The other action still works, which must not let the scenarios go on against the replica that hangs.
+    const before = run.verdict.faults.filter(({ beganAtMs = 0 }) => beganAtMs < (first?.beganAtMs ?? 0));
+    expect(new Set(before.map(({ scenario }) => scenario))).toEqual(new Set(['reset-storm']));
     expect(second).toMatchObject({ kind: 'kill', target: ['api-1'], state: 'in-force' });
     expect(run.verdict.figures?.downtime?.excused.knownMs).toBeGreaterThan(9000);
     expect((await runCli(systems.folder, 'replay', 'results/latest')).stdout).toContain('identical');
@@ -64,6 +67,22 @@ describe('a known hang of a replica', () => {
     expect(run.code, run.stdout).toBe(0);
     expect(restartsOf(run)).toMatchObject([{ kind: 'restart' }]);
     expect(run.goal('api takes writes again after the faults')).toHaveProperty('evidence');
+  });
+
+  it('does not take a slow call for the next hang', async () => {
+    const schedule = [{ kind: 'pause', target: 'store', at: '3s', for: '6s' }];
+    const keys = {
+      timeLimit: '50s',
+      rate: 2,
+      concurrency: 1,
+      attemptTimeout: '5s',
+      nemesis: { schedule },
+      limits: { minOkDuringFaults: 0 },
+    };
+    const run = await systems.run(...suiteOf(systems.shop({ ON_ERROR: 'api-hangs', ORDER_MS: '800' }), keys), ...apiHang);
+    expect(run.code, run.stdout).toBe(0);
+    expect(restartsOf(run)).toHaveLength(1);
+    expect(restartsOf(run)[0]?.endedAtMs).toBeLessThan(45_000);
   });
 
   it('does not excuse the hang of another service', async () => {
@@ -96,6 +115,13 @@ describe('a known hang of a cluster', () => {
     expect(run.code, run.stdout).toBe(0);
     expect(restartsOf(run).length).toBeGreaterThan(0);
     expect(restartsOf(run).flatMap(({ target }) => target)).not.toContain('n1');
+  });
+
+  it('does not need the goal that a majority serves, if that is the finding', async () => {
+    const system = systems.replicas('none', 'whoServes: majority,');
+    const run = await systems.simulate(system, ...accepting(await systems.simulate(system)));
+    expect(rulesOf(run, true)).toEqual(['core-stuck']);
+    expect(run.verdict.goals?.map(({ test }) => test)).not.toContain('service by a majority');
   });
 
   it('is left alone if the system does not tolerate a restart', async () => {

@@ -35,7 +35,9 @@ import { silentNodes } from './statuses.ts';
 
 /** The wait for the first hang of a node, unless `convergence` is shorter. It follows the time for a backoff. */
 const FIRST_WAIT_MS: Ms = 10_000;
+/** The wait for later hangs, unless the action may take longer than half of it. */
 const LATER_WAIT_MS: Ms = 500;
+const RECENT_MS: Ms = 1000;
 /** The restarts are faults in the record of the run, but no steps of its plan: a run of that plan makes them anew. */
 export const HANG_ID_PREFIX = 'known-hang-';
 
@@ -64,6 +66,8 @@ export class KnownHangs {
   readonly #restarts = new Map<NodeId, string[]>();
   /** The nodes that have hung, but must not be restarted. */
   readonly #left = new Set<NodeId>();
+  /** Undefined unless replicas are watched. */
+  #writes: StalledWrites | undefined;
 
   constructor(options: KnownHangsOptions) {
     this.#options = options;
@@ -84,6 +88,7 @@ export class KnownHangs {
       isDeclined: (f, error) => activity.isOwnRefusal(f, error),
       isBackground: (id) => isBackgroundLatency(decisions.toPlan(), id),
     });
+    this.#writes = writes;
     recorder.listen((event) => writes.event(event));
     const poll = (): void => {
       if (isOver()) return;
@@ -91,6 +96,24 @@ export class KnownHangs {
       cluster.clock.timer(CONDITION_POLL_MS, poll);
     };
     poll();
+  }
+
+  /**
+   * Whether the watch is about to restart a replica, or has not finished that. The next fault must wait: it would test nothing, and the
+   * hang would never last long enough without a fault. Other actions may still work, so the load does not show that.
+   */
+  isDeciding(): boolean {
+    const { cluster, backoffLeftMs } = this.#options;
+    if (this.#writes === undefined) return false;
+    if (this.spans.at(-1)?.toMs === Number.POSITIVE_INFINITY) return true;
+    const nowMs = cluster.clock.now();
+    return this.#writes.stalls().some((stall) => {
+      const { node, calmSinceMs, failedAtMs, waitingSinceMs } = stall;
+      if (!this.isKnown('no-recovery', node) || this.#left.has(node)) return false;
+      const isInTrouble = nowMs - failedAtMs < RECENT_MS || nowMs - waitingSinceMs > LATER_WAIT_MS;
+      const mayBackOff = !this.#restarts.has(node) && backoffLeftMs() > 0;
+      return isInTrouble && (mayBackOff || nowMs - calmSinceMs < this.#waitMsFor(stall) + RECENT_MS);
+    });
   }
 
   /** For a cluster that has failed a check. Returns false, and does not call `done`, unless the plan accepts all findings. */
@@ -189,12 +212,18 @@ export class KnownHangs {
     }
   }
 
-  #hasWaitedFor({ node, calmSinceMs, errors }: Stall, nowMs: Ms): boolean {
-    const { plan, backoffLeftMs } = this.#options;
-    const waitedMs = nowMs - calmSinceMs;
-    if (this.#left.has(node)) return false;
-    if (this.#restarts.has(node)) return waitedMs >= LATER_WAIT_MS;
-    return waitedMs >= Math.min(FIRST_WAIT_MS, plan.phases.convergenceMs) && errors.length >= ATTEMPTS && backoffLeftMs() === 0;
+  #hasWaitedFor(stall: Stall, nowMs: Ms): boolean {
+    const { node, calmSinceMs, errors, waitingSinceMs } = stall;
+    const waitMs = this.#waitMsFor(stall);
+    if (this.#left.has(node) || nowMs - calmSinceMs < waitMs) return false;
+    const hasFailed = errors.length >= ATTEMPTS;
+    if (this.#restarts.has(node)) return hasFailed || nowMs - waitingSinceMs >= waitMs;
+    return hasFailed && this.#options.backoffLeftMs() === 0;
+  }
+
+  #waitMsFor({ node, slowestMs }: Stall): Ms {
+    if (this.#restarts.has(node)) return Math.max(LATER_WAIT_MS, 2 * slowestMs);
+    return Math.min(FIRST_WAIT_MS, this.#options.plan.phases.convergenceMs);
   }
 
   /** A node that does not stop in time is killed. */

@@ -11,6 +11,7 @@ import {
   epochNameOf,
   FaultlineError,
   type FaultReport,
+  type Finding,
   finalOperations,
   forAll,
   type Goal,
@@ -32,6 +33,7 @@ import {
   whoServesWith,
   withJob,
 } from '../../core/index.ts';
+import { knownReasonOf } from '../../findings/index.ts';
 import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
 import type { Crash } from '../checks/crash-check.ts';
 import { openThreads } from '../clients/client-thread.ts';
@@ -278,6 +280,7 @@ class Phases implements RunPhases {
       isDecided: () => options.violationFound() || this.#watch.hasNewCrash(),
       sentCount: () => this.#threads.reduce((sum, thread) => sum + thread.sentCount, 0),
       judgeRecovery: (judged) => this.#judgeRecovery(judged),
+      awaitsKnownHang: () => this.#hangs.isDeciding(),
     });
     const failed = (error: Error): void => this.#finish(error);
     cluster.observe({
@@ -649,10 +652,14 @@ class Phases implements RunPhases {
       remarks.push(
         `the machine was so busy that Faultline stalled ${this.#lagsOutside} times, and perhaps the nodes too. ${system.name} does not promise to survive pauses, so what goes wrong then is no violation`,
       );
-    const ofScenarios = this.#faults.verdict(faults, evidence.core);
+    const liveness = this.#liveness(evidence);
+    // A majority that is known not to serve cannot meet its goal.
+    const isKnown = (finding: Finding): boolean => knownReasonOf({ checker: 'liveness', finding }, plan) !== undefined;
+    const isCoreKnown = liveness.findings.some((finding) => finding.rule === 'core-stuck' && isKnown(finding));
+    const ofScenarios = this.#faults.verdict(faults, isCoreKnown ? { state: 'unavailable', why: 'its failure is known' } : evidence.core);
     this.#done({
       faults,
-      liveness: this.#liveness(evidence),
+      liveness,
       goals: [...ofScenarios.goals, ...writeGoals(evidence.writes ?? [], plan)],
       scenarios: ofScenarios.results,
       deaths: this.#watch.deaths,
@@ -673,6 +680,7 @@ class Phases implements RunPhases {
         known: [...this.#hangs.spans, ...this.#watch.knownCrashSpans],
         ofHarness: timesWithoutLoad(plan, ofLoad),
       },
+      lookups: this.#options.workload.lookups,
       isDeclined: (f, error) => error !== 'not-leader' && this.#activity.isOwnRefusal(f, error),
       unsentCount: hasRate ? Math.round(this.#threads.reduce((sum, thread) => sum + thread.unsentCount, 0)) : undefined,
     };

@@ -19,6 +19,12 @@ export interface Stall {
   readonly calmSinceMs: Ms;
   /** Of the writes that have failed since then. */
   readonly errors: readonly string[];
+  /** Also of those that failed during a disturbance. */
+  readonly failedAtMs: Ms;
+  /** When the oldest write was sent that is still waiting. Infinite if there is none. */
+  readonly waitingSinceMs: Ms;
+  /** The longest time that a write of this kind has taken without a disturbance. */
+  readonly slowestMs: Ms;
 }
 
 interface StalledWritesOptions {
@@ -30,14 +36,17 @@ interface StalledWritesOptions {
 interface Unserved {
   readonly fromMs: Ms;
   errors: string[];
+  failedAtMs: Ms;
 }
 
 export class StalledWrites {
   readonly #options: StalledWritesOptions;
   /** By node and kind of write. */
   readonly #unserved = new Map<NodeId, Map<string, Unserved>>();
-  /** The node of each open write, by process. */
-  readonly #open = new Map<number, NodeId>();
+  /** By process, the oldest first. */
+  readonly #open = new Map<number, { readonly node: NodeId; readonly f: string; readonly sentAtMs: Ms }>();
+  /** By kind of write. */
+  readonly #slowestMs = new Map<string, Ms>();
   readonly #activeFaults = new Set<string>();
   #disturbedAtMs: Ms = 0;
 
@@ -63,30 +72,45 @@ export class StalledWrites {
     this.#unserved.delete(node);
   }
 
-  /** Empty while a fault is active. A stall needs a write that is waiting, or has failed since the last disturbance. */
+  /** Empty while a fault is active. */
   stalls(): Stall[] {
     if (this.#activeFaults.size > 0) return [];
-    const waitedFor = new Set(this.#open.values());
+    const open = [...this.#open.values()];
     return [...this.#unserved].flatMap(([node, ofNode]) =>
-      [...ofNode]
-        .filter(([, { errors }]) => errors.length > 0 || waitedFor.has(node))
-        .map(([f, { fromMs, errors }]) => ({ node, f, fromMs, calmSinceMs: Math.max(fromMs, this.#disturbedAtMs), errors })),
+      [...ofNode].map(([f, { fromMs, errors, failedAtMs }]) => ({
+        node,
+        f,
+        fromMs,
+        calmSinceMs: Math.max(fromMs, this.#disturbedAtMs),
+        errors,
+        failedAtMs,
+        waitingSinceMs: open.find((write) => write.node === node && write.f === f)?.sentAtMs ?? Number.POSITIVE_INFINITY,
+        slowestMs: this.#slowestMs.get(f) ?? 0,
+      })),
     );
   }
 
-  #clientEvent({ type, process, f, value, error, node: asked, time }: ClientEvent): void {
+  #clientEvent({ type, process, f, value, error, node, time }: ClientEvent): void {
+    const atMs = time / 1e6;
     if (type === 'invoke') {
-      if (asked === undefined || !this.#options.isWrite(f, value)) return;
-      this.#open.set(process, asked);
-      const ofNode = getOrInsert(this.#unserved, asked, () => new Map<string, Unserved>());
-      getOrInsert(ofNode, f, () => ({ fromMs: time / 1e6, errors: [] }));
+      if (node === undefined || !this.#options.isWrite(f, value)) return;
+      this.#open.set(process, { node, f, sentAtMs: atMs });
+      const ofNode = getOrInsert(this.#unserved, node, () => new Map<string, Unserved>());
+      getOrInsert(ofNode, f, () => ({ fromMs: atMs, errors: [], failedAtMs: Number.NEGATIVE_INFINITY }));
       return;
     }
-    const node = this.#open.get(process);
-    if (node === undefined) return;
+    const write = this.#open.get(process);
+    if (write === undefined) return;
     this.#open.delete(process);
-    const ofNode = this.#unserved.get(node);
-    if (error === undefined || this.#options.isDeclined(f, error)) ofNode?.delete(f);
-    else ofNode?.get(f)?.errors.push(error);
+    const ofNode = this.#unserved.get(write.node);
+    if (error !== undefined && !this.#options.isDeclined(f, error)) {
+      const unserved = ofNode?.get(f);
+      unserved?.errors.push(error);
+      if (unserved !== undefined) unserved.failedAtMs = atMs;
+      return;
+    }
+    ofNode?.delete(f);
+    const wasCalm = this.#activeFaults.size === 0 && write.sentAtMs > this.#disturbedAtMs;
+    if (wasCalm) this.#slowestMs.set(f, Math.max(this.#slowestMs.get(f) ?? 0, atMs - write.sentAtMs));
   }
 }

@@ -42,6 +42,8 @@ export type IsReadOnly = (f: string, value: Json) => boolean;
 export interface ServiceRecord extends Pick<WriteRules, 'isDeclined'> {
   readonly excuses: Excuses;
   readonly unsentCount: number | undefined;
+  /** As in `Workload`. */
+  readonly lookups?: readonly string[] | undefined;
 }
 
 export interface MeasuredRun {
@@ -106,7 +108,8 @@ function measureService(run: MeasuredRun, load: Load): Pick<RunFigures, 'recover
   if (service === undefined) return { recovery };
 
   const excuses = { ...service.excuses, ofHarness: [...(service.excuses.ofHarness ?? []), ...load.lags] };
-  const outages = findOutages(history, { isWrite: (f, value) => isWrite(run, f, value), isDeclined: service.isDeclined }, excuses);
+  const { lookups = [], isDeclined } = service;
+  const outages = findOutages(history, { isWrite: (f, value) => isWrite(run, f, value) && !lookups.includes(f), isDeclined }, excuses);
   const ofScenario = ({ scenario, place, spans }: ScenarioResult): ScenarioFigures => {
     const outage = longestOutageIn(outages, spans);
     const own = recoveries.filter(({ fromMs }) => spans.some((span) => span.fromMs <= fromMs && fromMs <= span.toMs));
