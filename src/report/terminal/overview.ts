@@ -7,14 +7,18 @@ import { type Block, block } from './screen.ts';
 const FINDINGS_MAX = 12;
 
 export function overviewBlocks(rows: readonly OverviewRow[], { verbose = false }: TerminalOptions): Block[] {
-  return rows.map(({ label, lines: all }) => {
+  return rows.flatMap(({ label, lines: all }) => {
     const lines = all.map((line) => readable(oneLine(line)));
     if (label === 'not tested')
       return block(
         'notes',
         itemsOf(lines).flatMap((item) => labeled(label, [item])),
       );
-    if (label === 'downtime') return block('downtime', labeled(label, lines));
+    if (label === 'downtime') {
+      // A violation always has room for the figure, but its explanation matters more than the other lines.
+      const [figure = '', ...others] = labeled(label, lines);
+      return [block('downtime', [figure]), block('detail', others)];
+    }
     if (label === 'known' || label === 'may hide') return block('known', labeled(label, lines));
     if (label === 'to accept') {
       return block(

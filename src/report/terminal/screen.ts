@@ -54,7 +54,7 @@ const shares: Readonly<Record<BlockKind, Share>> = {
   notes: { first: 2, most: 8, ofEachLine: 2 },
   otherRun: { first: 4, most: 4, hasWholeLines: true },
   entries: { first: 3, most: 5, hasWholeLines: true },
-  downtime: { first: 1, most: 3, hasWholeLines: true },
+  downtime: { first: 1, most: 2 },
   otherCommand: { first: 0, most: 4, hasWholeLines: true },
   detail: { first: 0, most: 14, ofEachLine: 3 },
 };
