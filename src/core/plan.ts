@@ -301,6 +301,8 @@ export interface PhasesPlan {
   readonly settleMs?: Ms;
   /** The time between two status requests to a node, each node by itself. Absent: all are asked together, five times a second. */
   readonly statusIntervalMs?: Ms;
+  /** Whether the load gives a replica less time than the final checks do before it takes a failure for a known hang. */
+  readonly restartsHangsEarly?: true;
   /** 0: no final reads. */
   readonly finalReadsMs: Ms;
   readonly stopMs: Ms;

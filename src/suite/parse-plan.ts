@@ -279,6 +279,7 @@ const plan = z.strictObject({
     convergenceMs: ms,
     settleMs: z.exactOptional(ms),
     statusIntervalMs: z.exactOptional(z.number().gt(0)),
+    restartsHangsEarly: z.exactOptional(z.literal(true)),
     finalReadsMs: ms,
     stopMs: ms,
   }),

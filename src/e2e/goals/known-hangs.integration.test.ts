@@ -76,6 +76,7 @@ describe('a known hang of a replica', () => {
       rate: 2,
       concurrency: 1,
       attemptTimeout: '5s',
+      convergence: '10s',
       nemesis: { schedule },
       limits: { minOkDuringFaults: 0 },
     };
@@ -83,6 +84,34 @@ describe('a known hang of a replica', () => {
     expect(run.code, run.stdout).toBe(0);
     expect(restartsOf(run)).toHaveLength(1);
     expect(restartsOf(run)[0]?.endedAtMs).toBeLessThan(45_000);
+  });
+
+  const kill = { kind: 'kill', target: 'store', at: '1s', for: '4s' };
+  it.each([
+    ['a schedule', { timeLimit: '30s', nemesis: { schedule: [kill] } }],
+    ['listed faults', { nemesis: { scenarios: true, faults: ['kill'] } }],
+    ['its own `convergence`', { nemesis: { scenarios: true }, convergence: '30s' }],
+  ])('does not excuse a slow recovery in an entry with %s', async (_, keys) => {
+    const gated = { ...keys, limits: { minOkDuringFaults: 0 }, gate: { downtime: '5s' } };
+    const run = await systems.run(...suiteOf(systems.shop({ ON_ERROR: 'api-rests' }), gated), ...apiHang);
+    expect(run.code, run.stdout).toBe(1);
+    expect(run.stdout).toContain('✗ downtime');
+    expect(restartsOf(run)).toEqual([]);
+  });
+
+  it('is repaired during the load of an entry with listed faults', async () => {
+    const keys = { nemesis: { scenarios: true, faults: ['kill'] }, gate: { downtime: '5s' } };
+    const run = await systems.run(...suiteOf(systems.shop({ ON_ERROR: 'api-hangs' }), keys), ...apiHang);
+    expect(run.code, run.stdout).toBe(0);
+    expect(rulesOf(run, true)).toEqual(['no-recovery']);
+  });
+
+  it('does not keep `shrink` from a second bug', async () => {
+    const run = await systems.simulate(systems.shop({ ON_ERROR: 'api-hangs', BUG: 'forgets' }), ...apiHang);
+    expect(restartsOf(run).length).toBeGreaterThan(0);
+    const shrunk = await runCli(systems.folder, 'shrink', 'results/latest');
+    expect(shrunk.stdout).toMatch(/ 1 fault: Lost write/);
+    expect(shrunk.stdout).not.toContain('known-hang');
   });
 
   it('does not excuse the hang of another service', async () => {

@@ -33,7 +33,7 @@ import { ATTEMPTS, type Probed, recoveryFindings } from './recovery.ts';
 import { type Stall, StalledWrites } from './stalled-writes.ts';
 import { silentNodes } from './statuses.ts';
 
-/** The wait for the first hang of a node, unless `convergence` is shorter. It follows the time for a backoff. */
+/** The short wait for the first hang of a node, unless `convergence` is shorter still. It follows the time for a backoff. */
 const FIRST_WAIT_MS: Ms = 10_000;
 /** The wait for later hangs, unless the action may take longer than half of it. */
 const LATER_WAIT_MS: Ms = 500;
@@ -55,6 +55,9 @@ export interface KnownHangsOptions {
   backoffLeftMs(): Ms;
   /** Whether the nodes are to serve now. They are not before the load, nor in the majority phase. */
   mustServe(): boolean;
+  /** Whether the load has not ended yet. */
+  isLoaded(): boolean;
+  timeoutFactor(): number;
   isOver(): boolean;
 }
 
@@ -223,7 +226,10 @@ export class KnownHangs {
 
   #waitMsFor({ node, slowestMs }: Stall): Ms {
     if (this.#restarts.has(node)) return Math.max(LATER_WAIT_MS, 2 * slowestMs);
-    return Math.min(FIRST_WAIT_MS, this.#options.plan.phases.convergenceMs);
+    const { plan, isLoaded, timeoutFactor } = this.#options;
+    const { convergenceMs, restartsHangsEarly } = plan.phases;
+    // After the load, no recovery is measured any more, and the restart must end before the final checks give up.
+    return restartsHangsEarly === true || !isLoaded() ? Math.min(FIRST_WAIT_MS, convergenceMs) : convergenceMs * timeoutFactor();
   }
 
   /** A node that does not stop in time is killed. */

@@ -247,6 +247,8 @@ class Phases implements RunPhases {
       activity,
       threads: this.#threads,
       fitNodes: () => this.#watch.fitNodes(),
+      timeoutFactor: () => this.#timeoutFactor(),
+      backoffLeftMs: () => this.#outages.backoffLeftMs(),
       isOver: () => this.#over || this.#interrupted !== undefined,
     };
     this.#controls = new QueryControls({ ...ofChecks, restart: (nodes, restarted) => this.#restartAsControl(nodes, restarted) });
@@ -255,7 +257,7 @@ class Phases implements RunPhases {
       nemesis: this.#nemesis,
       accepts: (liveness) => options.acceptsFailure?.(liveness) === true,
       isReadOnly: readOnlyOperations(plan, options.workload),
-      backoffLeftMs: () => this.#outages.backoffLeftMs(),
+      isLoaded: () => this.#phase === 'safety',
       mustServe: () => ['safety', 'convergence', 'final-reads'].includes(this.#phase),
     });
     this.#checks = new FinalChecks({
@@ -263,8 +265,6 @@ class Phases implements RunPhases {
       hangs: this.#hangs,
       controls: this.#controls,
       evidence: this.#evidence,
-      timeoutFactor: () => this.#timeoutFactor(),
-      backoffLeftMs: () => this.#outages.backoffLeftMs(),
     });
     this.#faults = new RunFaults({
       plan,

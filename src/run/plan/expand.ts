@@ -184,8 +184,20 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     checkers,
     limits: { ...defaultLimits, ...entry.limits },
   };
-  const plan = fittedToScenarios(stated, entry, system, workload);
+  const plan = withEarlyRestarts(fittedToScenarios(stated, entry, system, workload), entry);
   return withCore(entry.phases.coreMs === undefined ? withDefaultCore(plan, system) : plan, system);
+}
+
+/**
+ * A short wait for a known hang leaves time for the other scenarios, but takes a slow recovery for that hang. So an entry that lists its
+ * faults or sets `convergence` waits in full: its gate may be there to catch that recovery.
+ */
+function withEarlyRestarts(plan: Plan, entry: SuiteEntry): Plan {
+  const { aims, known, workload } = plan;
+  const hasDefaultScenarios = aims?.stallsMs !== undefined || aims?.only !== undefined;
+  const isApplication = workload.invariants !== undefined;
+  if (known === undefined || !isApplication || !hasDefaultScenarios || entry.phases.convergenceMs !== undefined) return plan;
+  return { ...plan, phases: { ...plan.phases, restartsHangsEarly: true } };
 }
 
 /** What the service that gets the workload promises. Only actions go to several services, and no checker of theirs asks for a promise. */
