@@ -48,15 +48,9 @@ import { Recorder } from './clients/recorder.ts';
 import { seesLinks } from './goals/activity.ts';
 import { processGoals, undeclaredPortGoal } from './goals/cluster-goals.ts';
 import { describeUpgrades } from './goals/upgrades.ts';
+import { brokenResult, type RunPhasesResult } from './phases/phases-result.ts';
 import { printWarning } from './phases/print-warning.ts';
-import {
-  brokenResult,
-  drivePhases,
-  type PhaseProgress,
-  type RunPhases,
-  type RunPhasesOptions,
-  type RunPhasesResult,
-} from './phases/run-phases.ts';
+import { drivePhases, type PhaseProgress, type RunPhases, type RunPhasesOptions } from './phases/run-phases.ts';
 import { RunSystem } from './phases/run-system.ts';
 import { declarationsOf } from './record/declarations.ts';
 import { RunRecord } from './record/run-record.ts';

@@ -1,6 +1,6 @@
 /** Once the harness has failed in a way that harms the nodes, later findings prove nothing against the system. Earlier ones still count. */
 import type { CheckerResult, Finding, HistoryEvent, Ms } from '../../core/index.ts';
-import type { RunPhasesResult } from '../phases/run-phases.ts';
+import type { RunPhasesResult } from '../phases/phases-result.ts';
 
 /** The reasons of a checker whose findings do not count. */
 export const doubts = {

@@ -24,7 +24,8 @@ import { formatDuration } from '../../report/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { awaitConvergence, type Convergence } from './core-phase.ts';
 import { type FinalReadsResult, finalRounds, readEverywhere } from './final-reads.ts';
-import { brokenResult, type drivePhases, type RunPhasesOptions, type RunPhasesResult } from './run-phases.ts';
+import { brokenResult, type RunPhasesResult } from './phases-result.ts';
+import type { drivePhases, RunPhasesOptions } from './run-phases.ts';
 import { startNodes } from './start-nodes.ts';
 import { describeStatuses } from './statuses.ts';
 

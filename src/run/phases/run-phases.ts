@@ -13,19 +13,15 @@ import {
   type FaultReport,
   type Finding,
   finalOperations,
-  forAll,
-  type Goal,
   isTolerated,
   type Json,
   type JsonObject,
   type Ms,
-  momentOfStrike,
   type NodeId,
   type PhaseName,
   type Plan,
   readsStatus,
   requiredScriptOf,
-  type ScenarioResult,
   type SilentLink,
   type Span,
   serviceOf,
@@ -35,7 +31,6 @@ import {
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
-import type { Crash } from '../checks/crash-check.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { ReadBack } from '../clients/read-back.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
@@ -47,7 +42,6 @@ import { hadEffect, type ServiceRecord } from '../record/figures.ts';
 import { timesWithoutLoad, timesWithoutMajority } from '../record/lost-majority.ts';
 import {
   awaitConvergence,
-  type Convergence,
   checkCoreAvailability,
   convergenceBound,
   coreNodes,
@@ -57,11 +51,13 @@ import {
 } from './core-phase.ts';
 import { FinalChecks } from './final-checks.ts';
 import { KnownHangs } from './known-hangs.ts';
-import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
+import { type LivenessEvidence, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { Outages } from './outages.ts';
+import { brokenResult, markedIfOutside, type RunPhasesResult, remarksOnFaults } from './phases-result.ts';
 import { QueryControls } from './query-controls.ts';
 import { writeGoals } from './recovery.ts';
+import { RecoveryChecks } from './recovery-checks.ts';
 import { startNodes } from './start-nodes.ts';
 import { awaitHealth, describeOverlooked } from './statuses.ts';
 
@@ -81,25 +77,6 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly stoppedLists?: (silentLinks: readonly SilentLink[]) => readonly string[];
   /** Called after the final reads. The cluster is stopped once `release` is called. */
   readonly hold: (release: () => void) => void;
-}
-
-export interface RunPhasesResult {
-  readonly faults: readonly FaultReport[];
-  readonly liveness: CheckerResult;
-  /** Without those that follow from the history. */
-  readonly goals?: readonly Goal[];
-  readonly scenarios?: readonly ScenarioResult[];
-  /** Without nodes that ended because their disk was damaged: a node must do that. */
-  readonly deaths: readonly Crash[];
-  /** See `NodeWatch`. */
-  readonly unclearExit?: string;
-  /** From the start of the load until its last stop. Absent if it never began. */
-  readonly load?: Span;
-  readonly service?: ServiceRecord;
-  /** The harness failed. */
-  readonly broken?: Error;
-  readonly interrupted?: string;
-  readonly remarks: readonly string[];
 }
 
 export interface PhaseProgress {
@@ -132,26 +109,6 @@ export interface RunPhases {
 
 /** An interrupted run waits at most this long for its faults to end. A node that restarts may not be ready for minutes. */
 const INTERRUPTED_HEAL_MAX_MS = 15_000;
-
-/** The remarks name the moments of at most this many faults. The table of faults has all. */
-const STRIKES_NAMED_MAX = 5;
-
-/** Names the file operations and lines of logs at which faults struck. */
-function strikeRemarks(faults: readonly FaultReport[]): string[] {
-  const all = faults.flatMap(({ id, kind, state, effect }) => {
-    const moment = state === 'in-force' ? momentOfStrike(effect) : undefined;
-    return moment === undefined ? [] : [`${id} (${kind}) came ${moment}`];
-  });
-  return all.length <= STRIKES_NAMED_MAX
-    ? all
-    : [...all.slice(0, STRIKES_NAMED_MAX), `the report has ${all.length - STRIKES_NAMED_MAX} more`];
-}
-
-/** The result of a run that the harness could not carry out. `reason` says what is not known of the system because of that. */
-export function brokenResult(error: unknown, reason: string): RunPhasesResult {
-  const broken = error instanceof Error ? error : new FaultlineError('harness-failed', String(error));
-  return { faults: [], liveness: { verdict: 'unknown', reason, findings: [] }, deaths: [], broken, remarks: [] };
-}
 
 /**
  * Runs the phases in the time of their cluster. Calls `begun` when the nodes start, and `done` once, when nothing of the phases runs any
@@ -192,11 +149,8 @@ class Phases implements RunPhases {
   readonly #faults: RunFaults;
   readonly #hangs: KnownHangs;
   readonly #checks: FinalChecks;
+  readonly #recovery: RecoveryChecks;
   readonly #controls: QueryControls;
-  /** Whether the final checks were made in the middle of the run, and have found a service that does not recover. */
-  #isJudged = false;
-  /** The probes that a cluster has failed after a scenario. */
-  #failedWrites: LivenessEvidence['writes'];
   #phase: PhaseProgress['phase'] = 'set-up';
   /** Set during the safety phase. */
   #safetyEndsAt: Ms | undefined;
@@ -247,6 +201,7 @@ class Phases implements RunPhases {
       activity,
       threads: this.#threads,
       fitNodes: () => this.#watch.fitNodes(),
+      isLoaded: () => this.#phase === 'safety',
       timeoutFactor: () => this.#timeoutFactor(),
       backoffLeftMs: () => this.#outages.backoffLeftMs(),
       isOver: () => this.#over || this.#interrupted !== undefined,
@@ -257,7 +212,6 @@ class Phases implements RunPhases {
       nemesis: this.#nemesis,
       accepts: (liveness) => options.acceptsFailure?.(liveness) === true,
       isReadOnly: readOnlyOperations(plan, options.workload),
-      isLoaded: () => this.#phase === 'safety',
       mustServe: () => ['safety', 'convergence', 'final-reads'].includes(this.#phase),
     });
     this.#checks = new FinalChecks({
@@ -265,6 +219,15 @@ class Phases implements RunPhases {
       hangs: this.#hangs,
       controls: this.#controls,
       evidence: this.#evidence,
+    });
+    this.#recovery = new RecoveryChecks({
+      ...ofChecks,
+      hangs: this.#hangs,
+      checks: this.#checks,
+      evidence: this.#evidence,
+      currentSystem: () => this.#options.system,
+      awaitConvergence: (converged) => this.#awaitConvergence(this.#timeoutFactor(), converged),
+      awaitHealth: (healthy) => this.#awaitHealth(healthy),
     });
     this.#faults = new RunFaults({
       plan,
@@ -279,7 +242,7 @@ class Phases implements RunPhases {
       failed: (error) => this.#scenarioFailed(error),
       isDecided: () => options.violationFound() || this.#watch.hasNewCrash(),
       sentCount: () => this.#threads.reduce((sum, thread) => sum + thread.sentCount, 0),
-      judgeRecovery: (judged) => this.#judgeRecovery(judged),
+      judgeRecovery: (judged) => this.#recovery.judge(judged),
       awaitsKnownHang: () => this.#hangs.isDeciding(),
     });
     const failed = (error: Error): void => this.#finish(error);
@@ -372,7 +335,7 @@ class Phases implements RunPhases {
   }
 
   #timeoutFactor(): number {
-    return timeoutFactorOf(this.#options.plan, this.#options.violationFound() || this.#failedWrites !== undefined);
+    return timeoutFactorOf(this.#options.plan, this.#options.violationFound() || this.#recovery.hasFailedWrites);
   }
 
   /** Waits for a leader, so that the load does not begin during an election. If there is none in time, the run goes on. */
@@ -412,56 +375,6 @@ class Phases implements RunPhases {
     this.interrupt('a scenario failed');
   }
 
-  /** If the system has not recovered, the load stays stopped. For services, these checks are then the final ones. */
-  #judgeRecovery(done: (hasRecovered: boolean) => void): void {
-    if (this.#options.plan.phases.finalReadsMs === 0) return done(true);
-    const isCluster = this.#options.plan.system.services === undefined;
-    const judge = (convergence?: Convergence): void => {
-      if (this.#phase !== 'safety') return;
-      const stoppedAtMs = this.#options.cluster.clock.now();
-      this.#checks.judgeRecovery((hasRecovered) => {
-        if (this.#repairKnownHang(convergence, judgeWhenHealthy)) return;
-        if (!hasRecovered) this.#loadToMs = stoppedAtMs;
-        this.#isJudged = !hasRecovered && !isCluster;
-        if (isCluster) this.#setProbesAside(hasRecovered);
-        if (hasRecovered) for (const thread of this.#threads) thread.resume();
-        done(hasRecovered);
-      });
-    };
-    // As in the final checks, a cluster first gets the time to converge, which grows while it makes progress.
-    const judgeWhenHealthy = (): void => (isCluster ? this.#awaitConvergence(this.#timeoutFactor(), judge) : this.#awaitHealth(judge));
-    forAll(this.#threads, (thread, idle) => thread.stop(idle), judgeWhenHealthy);
-  }
-
-  /** Returns whether a cluster has a known hang, and `again` will repeat its check after a restart. */
-  #repairKnownHang(convergence: LivenessEvidence['convergence'], again: () => void): boolean {
-    const { plan, recorder } = this.#options;
-    if (plan.known === undefined || plan.system.services !== undefined || convergence === undefined) return false;
-    const { core: _, ...checked } = this.#evidence;
-    return this.#hangs.repairCluster({ ...checked, convergence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged }, () => {
-      this.#evidence.writes = [];
-      this.#evidence.answers = new Map();
-      again();
-    });
-  }
-
-  #setProbesAside(hasRecovered: boolean): void {
-    if (!hasRecovered) this.#failedWrites = this.#evidence.writes;
-    this.#evidence.writes = [];
-    this.#evidence.answers = new Map();
-  }
-
-  /**
-   * A stuck cluster still gets the final checks, so a hang has the same findings as in a shrunk plan,
-   * which has no scenarios. If it has come back by then, it has still missed its deadline.
-   */
-  #liveness(evidence: LivenessEvidence): CheckerResult {
-    const { decisions, system } = this.#options;
-    const atEnd = livenessOf(evidence, decisions.toPlan(), system);
-    if (this.#failedWrites === undefined || atEnd.verdict === 'invalid') return atEnd;
-    return livenessOf({ ...evidence, writes: this.#failedWrites }, decisions.toPlan(), system);
-  }
-
   #awaitHealth(next: () => void): void {
     awaitHealth(this.#options.cluster, this.#options.system, this.#watch.fitNodes(), () => {
       if (!this.#over) next();
@@ -472,7 +385,7 @@ class Phases implements RunPhases {
     const { core, phases } = this.#options.decisions.toPlan();
     if (this.#safetyEndsAt === undefined) return;
     this.#safetyEndsAt = undefined;
-    this.#loadToMs ??= this.#options.cluster.clock.now();
+    this.#loadToMs = this.#options.cluster.clock.now();
     this.#faults.stop();
     if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined || this.#faults.isStuck) return this.#heal();
     this.#enter('core');
@@ -535,12 +448,12 @@ class Phases implements RunPhases {
     this.#awaitConvergence(this.#timeoutFactor(), (result) => {
       if (this.#over) return;
       if (result.state === 'apart' && this.#foundUnavailable()) return this.#holdAndFinish();
-      if (this.#repairKnownHang(result, () => this.#converge())) return;
+      if (this.#recovery.repairKnownHang(result, () => this.#converge())) return;
       this.#evidence.convergence = result;
       if (result.bodies !== undefined) this.#watch.noteProgress(result.bodies);
       const { plan, system } = this.#options;
       if (plan.system.from !== undefined) this.#evidence.overlooked = describeOverlooked(system, result.bodies);
-      if (this.#isJudged) this.#holdAndFinish();
+      if (this.#recovery.isFinal) this.#holdAndFinish();
       else if (plan.phases.finalReadsMs === 0) this.#finishWithoutReads();
       else this.#checks.restartHungWorkers(() => this.#checks.awaitWorkers(() => this.#finalChecks()));
     });
@@ -584,7 +497,7 @@ class Phases implements RunPhases {
         if (this.#phase !== 'final-reads') this.#enter('final-reads');
         this.#checks.read(() => {
           const readAgain = (): void => this.#awaitConvergence(this.#timeoutFactor(), () => read(next));
-          if (!this.#repairKnownHang(this.#evidence.convergence, readAgain)) next();
+          if (!this.#recovery.repairKnownHang(this.#evidence.convergence, readAgain)) next();
         });
       };
       if (settleMs === 0) begin();
@@ -604,7 +517,7 @@ class Phases implements RunPhases {
     if (!isOwed || convergence?.state === 'apart' || (isSilent && this.#phase === 'final-reads')) return next(false);
     this.#checks.probeWrites((hasSent) => {
       const probeAgain = (): void => this.#awaitConvergence(this.#timeoutFactor(), () => this.#probeWrites(next));
-      if (this.#repairKnownHang(convergence, probeAgain)) return;
+      if (this.#recovery.repairKnownHang(convergence, probeAgain)) return;
       if (!hasSent || plan.workload.invariants !== undefined) return next(hasSent);
       this.#awaitConvergence(this.#timeoutFactor(), (result) => {
         if (this.#over) return;
@@ -639,20 +552,9 @@ class Phases implements RunPhases {
     this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks() }));
     for (const thread of this.#threads) thread.close();
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
-    // A `missing` fault that began may have reached some of its nodes, or may lack only the proof of a failover.
-    const mayHaveActed = ({ state, beganAtMs }: FaultReport): boolean =>
-      state === 'in-force' || (state === 'missing' && beganAtMs !== undefined);
-    const isOutside = (fault: FaultReport): boolean => mayHaveActed(fault) && !isTolerated(system, fault.kind, plan.system.config);
-    const faults = this.#nemesis.reports().map((fault): FaultReport => (isOutside(fault) ? { ...fault, isOutside: true } : fault));
-    remarks.push(...strikeRemarks(faults));
-    const outside = faults.filter(isOutside).map(({ id, kind }) => `${id} (${kind})`);
-    if (outside.length > 0)
-      remarks.push(`${system.name} does not promise to survive ${outside.join(', ')}: what goes wrong then is no violation`);
-    if (this.#lagsOutside > 0)
-      remarks.push(
-        `the machine was so busy that Faultline stalled ${this.#lagsOutside} times, and perhaps the nodes too. ${system.name} does not promise to survive pauses, so what goes wrong then is no violation`,
-      );
-    const liveness = this.#liveness(evidence);
+    const faults = markedIfOutside(this.#nemesis.reports(), plan, system);
+    remarks.push(...remarksOnFaults(faults, system, this.#lagsOutside));
+    const liveness = this.#recovery.liveness(evidence);
     // A majority that is known not to serve cannot meet its goal.
     const isKnown = (finding: Finding): boolean => knownReasonOf({ checker: 'liveness', finding }, plan) !== undefined;
     const isCoreKnown = liveness.findings.some((finding) => finding.rule === 'core-stuck' && isKnown(finding));
@@ -688,7 +590,7 @@ class Phases implements RunPhases {
 
   #load(): Span | undefined {
     if (this.#loadFromMs === undefined) return undefined;
-    return { fromMs: this.#loadFromMs, toMs: this.#loadToMs ?? this.#options.cluster.clock.now() };
+    return { fromMs: this.#loadFromMs, toMs: this.#recovery.loadStoppedAtMs ?? this.#loadToMs ?? this.#options.cluster.clock.now() };
   }
 
   #enter(name: PhaseName, more: JsonObject = {}): void {

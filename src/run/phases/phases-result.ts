@@ -1,0 +1,76 @@
+/** What the phases of a run hand over to its checks, and what they remark on its faults. */
+import {
+  type CheckerResult,
+  FaultlineError,
+  type FaultReport,
+  type Goal,
+  isTolerated,
+  momentOfStrike,
+  type Plan,
+  type ResolvedSystem,
+  type ScenarioResult,
+  type Span,
+} from '../../core/index.ts';
+import type { Crash } from '../checks/crash-check.ts';
+import type { ServiceRecord } from '../record/figures.ts';
+
+export interface RunPhasesResult {
+  readonly faults: readonly FaultReport[];
+  readonly liveness: CheckerResult;
+  /** Without those that follow from the history. */
+  readonly goals?: readonly Goal[];
+  readonly scenarios?: readonly ScenarioResult[];
+  /** Without nodes that ended because their disk was damaged: a node must do that. */
+  readonly deaths: readonly Crash[];
+  /** See `NodeWatch`. */
+  readonly unclearExit?: string;
+  /** From the start of the load until its last stop. Absent if it never began. */
+  readonly load?: Span;
+  readonly service?: ServiceRecord;
+  /** The harness failed. */
+  readonly broken?: Error;
+  readonly interrupted?: string;
+  readonly remarks: readonly string[];
+}
+
+/** The result of a run that the harness could not carry out. `reason` says what is not known of the system because of that. */
+export function brokenResult(error: unknown, reason: string): RunPhasesResult {
+  const broken = error instanceof Error ? error : new FaultlineError('harness-failed', String(error));
+  return { faults: [], liveness: { verdict: 'unknown', reason, findings: [] }, deaths: [], broken, remarks: [] };
+}
+
+/** Marks the faults that may have acted although the system does not promise to survive them. */
+export function markedIfOutside(faults: readonly FaultReport[], plan: Plan, system: ResolvedSystem): FaultReport[] {
+  return faults.map((fault) => {
+    const { state, kind, beganAtMs } = fault;
+    // A `missing` fault that began may have reached some of its nodes, or may lack only the proof of a failover.
+    const mayHaveActed = state === 'in-force' || (state === 'missing' && beganAtMs !== undefined);
+    return mayHaveActed && !isTolerated(system, kind, plan.system.config) ? { ...fault, isOutside: true } : fault;
+  });
+}
+
+/** `lagCount`: how often the harness was late, if the system does not promise to survive a pause. */
+export function remarksOnFaults(faults: readonly FaultReport[], { name }: ResolvedSystem, lagCount: number): string[] {
+  const remarks = strikeRemarks(faults);
+  const outside = faults.filter(({ isOutside }) => isOutside === true).map(({ id, kind }) => `${id} (${kind})`);
+  if (outside.length > 0) remarks.push(`${name} does not promise to survive ${outside.join(', ')}: what goes wrong then is no violation`);
+  if (lagCount > 0) {
+    const lags = `the machine was so busy that Faultline stalled ${lagCount} times, and perhaps the nodes too`;
+    remarks.push(`${lags}. ${name} does not promise to survive pauses, so what goes wrong then is no violation`);
+  }
+  return remarks;
+}
+
+/** The remarks name the moments of at most this many faults. The table of faults has all. */
+const STRIKES_NAMED_MAX = 5;
+
+/** Names the file operations and lines of logs at which faults struck. */
+function strikeRemarks(faults: readonly FaultReport[]): string[] {
+  const all = faults.flatMap(({ id, kind, state, effect }) => {
+    const moment = state === 'in-force' ? momentOfStrike(effect) : undefined;
+    return moment === undefined ? [] : [`${id} (${kind}) came ${moment}`];
+  });
+  return all.length <= STRIKES_NAMED_MAX
+    ? all
+    : [...all.slice(0, STRIKES_NAMED_MAX), `the report has ${all.length - STRIKES_NAMED_MAX} more`];
+}
