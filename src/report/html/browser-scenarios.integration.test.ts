@@ -26,6 +26,33 @@ describe.skipIf(!hasBrowser())('the page of a run', () => {
     await expect.poll(() => shown(page)).not.toBe(before);
     expect(complaints).toEqual([]);
   });
+
+  it('gives the longest downtime and recovery of each scenario', async () => {
+    const source = makeRun({ operationCount: 200, outcome: 'pass' });
+    const scenarios = ['reset', 'stall', 'idle'].map(
+      (scenario): ScenarioResult => ({ scenario, state: 'tested', detail: 'once', spans: [{ fromMs: 100, toMs: 900 }] }),
+    );
+    const figures = {
+      okCount: 200,
+      duringFaults: { answered: 0, asked: 0, p99Ms: null },
+      p99Ms: null,
+      latencyMs: null,
+      recovery: { longestMs: 90, count: 2, cutShort: { longestMs: null, count: 0 } },
+      rules: [],
+      lag: { ms: 0, operations: 0 },
+      scenarios: [
+        { scenario: 'reset', place: 'a', downtimeMs: 700, recoveryMs: 20 },
+        { scenario: 'reset', place: 'b', downtimeMs: 300, recoveryMs: 90 },
+        { scenario: 'stall', downtimeMs: 400, recoveryMs: null },
+        { scenario: 'idle', downtimeMs: null, recoveryMs: null },
+      ],
+    };
+    const data = collectReport({ ...source, verdict: { ...source.verdict, scenarios, figures } });
+    const { page, complaints } = await open('figures.html', (template) => renderReport(data, { template }));
+    const texts = await page.getByRole('region', { name: 'Scenarios' }).locator('.figures').allInnerTexts();
+    expect(texts).toEqual(['downtime 700 ms, recovery 90 ms', 'downtime 400 ms']);
+    expect(complaints).toEqual([]);
+  });
 });
 
 describe.skipIf(!hasBrowser())('the page of a campaign', () => {

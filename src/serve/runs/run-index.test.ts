@@ -93,6 +93,21 @@ describe('RunIndex', () => {
     expect(page).toContain('Only the newest 3 runs are shown; 2 older runs are left out.');
   });
 
+  it('draws the trend of the downtime, without the runs of releases that did not measure it', async () => {
+    store(1, 'pass');
+    for (const [number, ms] of [
+      [2, 1500],
+      [3, 40],
+    ] as const) {
+      writeFileSync(join(store(number, undefined), 'verdict.json'), JSON.stringify({ outcome: 'pass', figures: { downtime: { ms } } }));
+    }
+    const index = new RunIndex(root);
+    await index.refresh();
+    const page = renderPage(runsPage(root, index.listing, parseQuery(new URLSearchParams()), []));
+    expect(page).toContain('downtime of 2 runs, from 40 ms to 1.5 s');
+    expect(page).toContain('downtime, last 40 ms');
+  });
+
   it('shows the number of unread runs during the first read', () => {
     const listing = { runs: [], unread: 12_000, omitted: 0 };
     expect(renderPage(runsPage(root, listing, parseQuery(new URLSearchParams()), []))).toContain('0 runs are read, 12,000 are not yet');
