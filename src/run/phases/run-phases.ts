@@ -34,7 +34,7 @@ import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/ind
 import { openThreads } from '../clients/client-thread.ts';
 import { ReadBack } from '../clients/read-back.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
-import { Activity } from '../goals/activity.ts';
+import { Activity, seesLinks } from '../goals/activity.ts';
 import type { LoadCounts } from '../goals/load-counts.ts';
 import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
@@ -574,7 +574,8 @@ class Phases implements RunPhases {
 
   #serviceRecord(plan: Plan, faults: readonly FaultReport[]): ServiceRecord {
     const ofLoad = faults.filter((fault) => hadEffect(fault) && fault.ofCore !== true);
-    const unable = timesWithoutMajority(plan, this.#options.system, ofLoad);
+    const { system, cluster } = this.#options;
+    const unable = timesWithoutMajority(plan, system, ofLoad, seesLinks(plan) ? cluster.links.used() : undefined);
     const hasRate = plan.load.ratePerSecond > 0 && plan.load.script === undefined;
     return {
       excuses: {

@@ -1,4 +1,4 @@
-/** When the faults of a run left the system no way to serve: no majority ran and was connected, or a whole service was away. */
+/** When the faults of a run left the system no way to serve: no majority ran and was connected, or a needed service was away. */
 import {
   cutLinks,
   drawOrder,
@@ -13,6 +13,7 @@ import {
   majority,
   type NodeId,
   nodesForClients,
+  nodesNeededBy,
   type Plan,
   parseLink,
   type ResolvedSystem,
@@ -41,9 +42,18 @@ interface Damage {
   readonly cuts: readonly Link[];
 }
 
-/** `faults`: those that had an effect. The spans are in order, and do not overlap. */
-export function timesWithoutMajority(plan: Plan, system: ResolvedSystem, faults: readonly FaultReport[]): Span[] {
-  const services = servicesToKeep(plan, system);
+/**
+ * `faults`: those that had an effect. `dialled`: the links that were used; undefined if the run cannot see them. The spans are in order,
+ * and do not overlap.
+ */
+export function timesWithoutMajority(
+  plan: Plan,
+  system: ResolvedSystem,
+  faults: readonly FaultReport[],
+  dialled: readonly Link[] | undefined,
+): Span[] {
+  const needed = neededNodes(plan, dialled);
+  const services = servicesToKeep(plan, system).filter(({ nodes }) => nodes.some((node) => needed.has(node)));
   const changes = faults
     .flatMap((fault) => lossesOf(fault, plan, system))
     .filter(({ fromMs, toMs }) => fromMs < toMs)
@@ -70,6 +80,18 @@ export function timesWithoutLoad(plan: Plan, faults: readonly FaultReport[]): Sp
     const holdsAll = faultKindOf(kind)?.acts?.on === 'load' && nodesForClients(plan.system).every((node) => target.includes(node));
     return holdsAll && beganAtMs !== undefined ? [{ fromMs: beganAtMs, toMs: endedAtMs }] : [];
   });
+}
+
+/** The nodes that clients need or have dialled, those that these need or have dialled, and so on. Unseen, any server may have been dialled. */
+function neededNodes({ system }: Plan, dialled: readonly Link[] | undefined): Set<NodeId> {
+  const servers = servicesOf(system).flatMap(({ nodes, runs }) => (runs === 'server' ? nodes : []));
+  const ofClients = dialled?.filter(({ from }) => isClient(from)).map(({ to }) => to) ?? servers;
+  const needed = new Set([...nodesForClients(system), ...ofClients]);
+  for (const node of needed) {
+    for (const other of nodesNeededBy(system, node).flat()) needed.add(other);
+    for (const { from, to } of dialled ?? []) if (from === node) needed.add(to);
+  }
+  return needed;
 }
 
 const anyReplica: WhoServes = ({ up }) => (up.length > 0 ? [up] : []);
