@@ -115,10 +115,12 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
       const seen = brief(cause.message, MESSAGE_CHARS_MAX);
       if (cause.error === 'unexpected') return { ...error<string>(cause.error), ...detailOf({ violation: seen }) };
       if (cause.error === 'assertion') return { ...error<string>(cause.error), ...detailOf({ assertion: seen }) };
-      if (cause.error === 'rejected' || cause.error === 'login-failed') return { ...error<string>(cause.error, { seen }), ...detailOf() };
+      const ofStatus: CallDetail = cause.error.startsWith('rejected') && isServerError(cause.code) ? { isServerError: true } : {};
+      if (cause.error === 'rejected' || cause.error === 'login-failed')
+        return { ...error<string>(cause.error, { seen }), ...detailOf(ofStatus) };
       const isKnown = Object.hasOwn(callErrors, cause.error) || Object.hasOwn(operationErrors, cause.error);
       if (!signal.aborted && isLikelyMistake(cause)) warn?.(`${f}: ${seen}`);
-      const detail = detailOf(call.isWritten ? { isWritten: true } : {});
+      const detail = detailOf({ ...ofStatus, ...(call.isWritten && { isWritten: true }) });
       return withThrown({ ...error<string>(isKnown ? cause.error : 'internal'), ...detail }, `the action ${f}`, cause.thrown);
     }
   }
@@ -157,4 +159,8 @@ function failedByMistake(name: string, mistake: unknown): AttemptResult {
 /** Faults cause errors of the server and of the network all the time. Others are probably mistakes in the description. */
 function isLikelyMistake({ error: code, message }: CallFailure): boolean {
   return /^(?:internal|bad-request|unmatched|exit-\d+|http-[34]\d\d)$/.test(code) && !/connect|ECONN|EPIPE|socket|shut/i.test(message);
+}
+
+function isServerError(code: CallFailure['code']): boolean {
+  return typeof code === 'number' && code >= 500 && code <= 599;
 }

@@ -149,7 +149,7 @@ export class ActionCall {
   #ofAction(error: unknown): unknown {
     if (!(error instanceof CallFailure) || !isDefinite(error.error)) return error;
     const isRejected = ['rejected', 'rolled-back'].includes(error.error);
-    if (this.#mayHaveEffect) return new CallFailure(isRejected ? 'rejected-midway' : 'interrupted', error.message);
+    if (this.#mayHaveEffect) return new CallFailure(isRejected ? 'rejected-midway' : 'interrupted', error.message, error.code);
     if (this.#mayHaveStoredId && !isRejected) return new CallFailure('interrupted', error.message);
     this.followsRead = this.#mayHaveStoredId;
     return error;
@@ -237,7 +237,9 @@ export class ActionCall {
     const error = isAssertion(cause) ? 'assertion' : 'internal';
     const failure = cause instanceof CallFailure ? cause : CallFailure.of(error, cause);
     const refused = [...(this.#action.refused ?? []), ...(step.refused ?? [])];
-    return refused.some((code) => String(code) === String(failure.code)) ? new CallFailure('rejected', failure.message) : failure;
+    return refused.some((code) => String(code) === String(failure.code))
+      ? new CallFailure('rejected', failure.message, failure.code)
+      : failure;
   }
 
   #expect(step: StepDefinition, answer: Answer, at: Path, session: Session): void {

@@ -52,6 +52,8 @@ export type CallDetail = {
   readonly variants?: Readonly<Record<string, number>>;
   /** The call was refused after a GET, HEAD or OPTIONS with its id may have been carried out. */
   readonly followsRead?: true;
+  /** The call was refused with a 5xx. The service has promised that it had no effect, but has not served it. */
+  readonly isServerError?: true;
   /** Why an answer was wrong. */
   readonly violation?: string;
   /** The message of an assertion that has failed. */

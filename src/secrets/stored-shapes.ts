@@ -90,6 +90,7 @@ const detail: FieldsOf<CallDetail> = {
   shapes: 'data',
   variants: 'data',
   followsRead: 'own',
+  isServerError: 'own',
   violation: 'data',
   assertion: 'data',
 };

@@ -70,14 +70,15 @@ export function findOutages(history: Iterable<HistoryEvent>, rules: WriteRules, 
   close(true);
   return outages;
 
-  function client({ type, process, f, value, error }: ClientEvent): void {
+  function client({ type, process, f, value, error, detail }: ClientEvent): void {
     if (type === 'invoke') {
       if (!rules.isWrite(f, value)) return;
       waiting.add(process);
       sinceMs ??= nowMs;
       return;
     }
-    const isServed = type === 'ok' || (error === undefined ? type === 'fail' : rules.isDeclined(f, error));
+    const isDeclined = error === undefined ? type === 'fail' : rules.isDeclined(f, error) && detail?.isServerError !== true;
+    const isServed = type === 'ok' || isDeclined;
     // After a failure the outage goes on, also while no write is on its way.
     if (!waiting.delete(process) || !isServed) return;
     close(false);
