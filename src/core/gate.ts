@@ -81,6 +81,8 @@ export interface ScenarioFigures {
   readonly place?: string;
   readonly downtimeMs: Ms | null;
   readonly recoveryMs: Ms | null;
+  /** The figures that are only lower bounds, because the load ended or the next fault began first. */
+  readonly cutShort?: readonly ('downtimeMs' | 'recoveryMs')[];
 }
 
 export interface CpuUse {

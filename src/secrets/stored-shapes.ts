@@ -399,7 +399,7 @@ const figures: FieldsOf<RunFigures> = {
     fault: { id: 'word', kind: 'word' },
     excused: { withoutMajorityMs: 'own', withoutServiceMs: 'own', knownMs: 'own' },
   },
-  scenarios: { scenario: 'word', place: 'word', downtimeMs: 'own', recoveryMs: 'own' },
+  scenarios: { scenario: 'word', place: 'word', downtimeMs: 'own', recoveryMs: 'own', cutShort: 'own' },
   unsentCount: 'own',
   rules: 'word',
   lag: { ms: 'own', operations: 'own' },

@@ -97,6 +97,15 @@ describe('the downtime', () => {
       { scenario: 'second', downtimeMs: 1310, recoveryMs: 300 },
     ]);
   });
+
+  it('is a lower bound for a scenario from which the system never recovered, and so is its recovery', () => {
+    const history = load().fault('f1', 2000, 2100).operation('put', 2050, 2130).fault('f2', 3000, 3100).operation('put', 3050);
+    const scenarios: ScenarioResult[] = [{ scenario: 'storm', state: 'tested', detail: '', spans: [{ fromMs: 1000, toMs: 20_000 }] }];
+    const figures = measure(history, {}, { faults: [faultReport('f1'), faultReport('f2')], scenarios });
+    expect(figures.scenarios).toEqual([
+      { scenario: 'storm', downtimeMs: 16_950, recoveryMs: 16_900, cutShort: ['downtimeMs', 'recoveryMs'] },
+    ]);
+  });
 });
 
 it('background latency is a fault for availability and latency, but not for recovery', () => {

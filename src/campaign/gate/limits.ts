@@ -113,9 +113,8 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         atLeast: false,
         format: formatTime,
         whyUnmeasured: 'no faults ended early enough before the next ones, or before the end of the load, to measure a recovery',
-        // A recovery that was cut short counts only if it had already exceeded the limit.
-        measure: ({ recovery: { longestMs, cutShort } }) =>
-          cutShort.longestMs !== null && cutShort.longestMs > Math.max(recoveryMs, longestMs ?? 0) ? cutShort.longestMs : longestMs,
+        measure: ({ recovery }) => (countsCutShort(recovery, recoveryMs) ? recovery.cutShort.longestMs : recovery.longestMs),
+        detail: ({ recovery }) => (countsCutShort(recovery, recoveryMs) ? 'no write had succeeded by then' : undefined),
       }),
     );
   if (downtimeMs !== undefined)
@@ -143,6 +142,11 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
       }),
     );
   return limits;
+}
+
+/** A recovery that was cut short counts only if it had already exceeded the limit. */
+function countsCutShort({ longestMs, cutShort }: RunFigures['recovery'], limitMs: number): boolean {
+  return cutShort.longestMs !== null && cutShort.longestMs > Math.max(limitMs, longestMs ?? 0);
 }
 
 function figureLimits({ figures = {} }: GateLimits): WorstRun[] {

@@ -42,7 +42,7 @@ describe.skipIf(!hasBrowser())('the page of a run', () => {
       lag: { ms: 0, operations: 0 },
       scenarios: [
         { scenario: 'reset', place: 'a', downtimeMs: 700, recoveryMs: 20 },
-        { scenario: 'reset', place: 'b', downtimeMs: 300, recoveryMs: 90 },
+        { scenario: 'reset', place: 'b', downtimeMs: 300, recoveryMs: 90, cutShort: ['downtimeMs', 'recoveryMs'] as const },
         { scenario: 'stall', downtimeMs: 400, recoveryMs: null },
         { scenario: 'idle', downtimeMs: null, recoveryMs: null },
       ],
@@ -50,7 +50,7 @@ describe.skipIf(!hasBrowser())('the page of a run', () => {
     const data = collectReport({ ...source, verdict: { ...source.verdict, scenarios, figures } });
     const { page, complaints } = await open('figures.html', (template) => renderReport(data, { template }));
     const texts = await page.getByRole('region', { name: 'Scenarios' }).locator('.figures').allInnerTexts();
-    expect(texts).toEqual(['downtime 700 ms, recovery 90 ms', 'downtime 400 ms']);
+    expect(texts).toEqual(['downtime 700 ms, recovery at least 90 ms', 'downtime 400 ms']);
     expect(complaints).toEqual([]);
   });
 });

@@ -114,7 +114,15 @@ function measureService(run: MeasuredRun, load: Load): Pick<RunFigures, 'recover
     const outage = longestOutageIn(outages, spans);
     const own = recoveries.filter(({ fromMs }) => spans.some((span) => span.fromMs <= fromMs && fromMs <= span.toMs));
     const downtimeMs = outage === undefined ? null : roundMs(outage.ms);
-    return { scenario, ...defined({ place }), downtimeMs, recoveryMs: summarizeRecoveries(own).longestMs };
+    // A recovery that was cut short counts only if it had already outlasted the complete ones.
+    const { longestMs, cutShort: unfinished } = summarizeRecoveries(own);
+    const isUnfinished = unfinished.longestMs !== null && unfinished.longestMs > (longestMs ?? 0);
+    const cutShort: ScenarioFigures['cutShort'] = [
+      ...(outage?.isCutShort === true ? (['downtimeMs'] as const) : []),
+      ...(isUnfinished ? (['recoveryMs'] as const) : []),
+    ];
+    const recoveryMs = isUnfinished ? unfinished.longestMs : longestMs;
+    return { scenario, ...defined({ place }), downtimeMs, recoveryMs, ...(cutShort.length > 0 && { cutShort }) };
   };
   const played = scenarios.filter(({ spans }) => spans.length > 0);
   const striking = faults.filter((fault) => hadEffect(fault) && !background.has(fault.id));

@@ -67,7 +67,10 @@ export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | n
 function Figures({ figures }: { readonly figures: readonly ScenarioFigures[] }): VNode | null {
   const longest = (name: string, key: 'downtimeMs' | 'recoveryMs'): string[] => {
     const values = figures.flatMap((each) => each[key] ?? []);
-    return values.length === 0 ? [] : [`${name} ${formatMs(Math.max(...values))}`];
+    if (values.length === 0) return [];
+    const longestMs = Math.max(...values);
+    const isLowerBound = figures.some((each) => each[key] === longestMs && each.cutShort?.includes(key) === true);
+    return [`${name} ${isLowerBound ? 'at least ' : ''}${formatMs(longestMs)}`];
   };
   const texts = [...longest('downtime', 'downtimeMs'), ...longest('recovery', 'recoveryMs')];
   return texts.length === 0 ? null : <div class="reason figures">{texts.join(', ')}</div>;
