@@ -75,7 +75,7 @@ describe('a correct service', () => {
       'retries for ever',
       {},
       {},
-      /outages of up to 3\d\.\d s\n {2}not tested {2}longer outages\n.*the scenario silent-connections\n.*--time-limit 10m/,
+      /outages of up to 3\d\.\d s\n {2}downtime.*\n.*not counted: up to 3\d\.\d+ s.*\n.*\n {2}not tested {2}longer outages\n.*the scenario silent-connections\n.*--time-limit 10m/,
     ],
     ['doubles its wait without a limit', { backoff: 2 }, {}, /PASS/],
     ['exits if its dependency stays down', { awayMs: 3000, whenAway: 'exit' }, {}, mention],
