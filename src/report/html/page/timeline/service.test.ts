@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../../../../core/index.ts';
 import { collectReport } from '../../../data/index.ts';
 import { openRun } from '../../../story/run.ts';
 import { makeRun } from '../../../test-runs/index.ts';
-import { serviceOf } from './draw-nodes.ts';
+import { serviceOf } from './service.ts';
 
 const base = makeRun({ operationCount: 10, outcome: 'pass' });
 
@@ -21,7 +21,7 @@ function serviceUnder(operations: readonly (readonly [fromMs: number, toMs: numb
   return serviceOf(openRun(collectReport({ ...base, plan, history, trace: [], monotonicStartMs: 0 })));
 }
 
-it('clients are unserved while one of them waits and no operation succeeds', () => {
+it('clients are unserved from the first call that waits until an operation succeeds', () => {
   const { quiet, unserved } = serviceUnder([
     [0, 10, 'ok'],
     [20, 900, 'fail'],
@@ -29,6 +29,33 @@ it('clients are unserved while one of them waits and no operation succeeds', () 
     [970, 980, 'ok'],
   ]);
   expect(quiet).toEqual([{ fromMs: 10, toMs: 960 }]);
+  expect(unserved).toEqual([{ fromMs: 20, toMs: 960 }]);
+});
+
+it('calls that time out one after the other are one outage', () => {
+  const { unserved } = serviceUnder([
+    [0, 10, 'ok'],
+    [20, 10_020, 'info'],
+    [10_025, 20_025, 'info'],
+    [20_030, 20_040, 'ok'],
+    [20_050, 20_060, 'ok'],
+  ]);
+  expect(unserved).toEqual([{ fromMs: 20, toMs: 20_040 }]);
+});
+
+it.each([50, 500])('calls that fail at once, every %i ms, are one outage', (everyMs) => {
+  const failures = Array.from({ length: 2000 / everyMs + 1 }, (_, i) => [50 + i * everyMs, 51 + i * everyMs, 'fail']);
+  const { unserved } = serviceUnder([[0, 10, 'ok'], ...failures, [2100, 2110, 'ok'], [2120, 2130, 'ok']]);
+  expect(unserved).toEqual([{ fromMs: 50, toMs: 2110 }]);
+});
+
+it('a long time without calls is no outage if the next call succeeds', () => {
+  const { unserved } = serviceUnder([
+    [0, 10, 'ok'],
+    [20, 900, 'fail'],
+    [3000, 3010, 'ok'],
+    [3020, 3030, 'ok'],
+  ]);
   expect(unserved).toEqual([{ fromMs: 20, toMs: 900 }]);
 });
 
