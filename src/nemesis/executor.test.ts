@@ -10,9 +10,15 @@ const pause = { kind: 'pause', target: ['n1'] } as const;
 const kill = { kind: 'kill', target: ['n2'] } as const;
 
 /** Runs a script on the test world's cluster for a minute. `hasRecovered` is the result of each check. */
-function execute(script: () => Script, hasRecovered = true) {
+function execute(script: (compute: (ms: number) => void) => Script, hasRecovered = true) {
   const { world, nemesis } = play([]);
-  const { clock } = world.cluster;
+  const virtual = world.cluster.clock;
+  // As on real processes, the time goes on while the script computes.
+  let computedMs = 0;
+  const clock = { now: () => virtual.now() + computedMs, timer: virtual.timer.bind(virtual), cancel: virtual.cancel.bind(virtual) };
+  const compute = (ms: number) => {
+    computedMs += ms;
+  };
   const scripted = new ScriptedRun({ faults: [], services: [service('app', 1, { nodes })], activity: { workedAtMs: () => clock.now() } })
     .view;
   const decisions = new DecisionLog(Object.freeze(scripted.plan));
@@ -30,7 +36,7 @@ function execute(script: () => Script, hasRecovered = true) {
     failed: ({ message }) => events.push(message),
   });
   const planOfChecker = decisions.planForCheckers();
-  executor.run(script(), () => events.push('done'));
+  executor.run(script(compute), () => events.push('done'));
   world.runUntil(60_000);
   return { world, nemesis, executor, events, planOfChecker, given: scripted.plan, steps: decisions.toPlan().faults };
 }
@@ -52,6 +58,21 @@ it('logs how long a healed fault has lasted, and leaves the plan unchanged', () 
   expect(world.cluster.state('n1')).toBe('up');
   expect(given.faults).toEqual([]);
   expect(planOfChecker.faults).toEqual(steps);
+});
+
+it('notes when a script was computing, but not when it was waiting', () => {
+  const { executor } = execute(function* (compute) {
+    yield* sleep(1000);
+    compute(100);
+    yield* sleep(500);
+    compute(1);
+    yield* sleep(500);
+    compute(80);
+  });
+  expect(executor.busySpans).toEqual([
+    { fromMs: 1000, toMs: 1100 },
+    { fromMs: 2101, toMs: 2181 },
+  ]);
 });
 
 it('checks the recovery before a restart', () => {

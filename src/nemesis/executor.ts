@@ -26,6 +26,7 @@ import {
   roundMs,
   type Script,
   type ServicePlan,
+  type Span,
   servicePlanOf,
   toError,
 } from '../core/index.ts';
@@ -42,6 +43,8 @@ export const REST_MIN_MS: Ms = 100;
 const REST_MAX_MS: Ms = 300;
 const EFFECT_POLL_MS: Ms = 2;
 const READ_BACK_POLL_MS: Ms = 5;
+/** A script that computes for less than this hardly delays a client. */
+const BUSY_MIN_MS: Ms = 5;
 
 export interface ExecutorOptions {
   readonly view: RunView;
@@ -79,6 +82,7 @@ export class Executor {
   readonly #quiet = new Set<NodeId>();
   /** Since the last check of the recovery: the restarted services, and whether there was any other fault. */
   readonly #restarted = new Set<ServicePlan>();
+  readonly #busySpans: Span[] = [];
   #hasBrokenLinks = false;
   #backgroundCount = 0;
   #lastEndMs: Ms = 0;
@@ -92,6 +96,11 @@ export class Executor {
   /** Defined if the system has not recovered from a fault: the nodes that are known to have stopped working. */
   get stuckNodes(): readonly NodeId[] | undefined {
     return this.#stuckNodes;
+  }
+
+  /** The times in which a script was computing. Clients and proxies share its thread, so they stood still. */
+  get busySpans(): readonly Span[] {
+    return this.#busySpans;
   }
 
   /** Calls `done` when the script has ended or the system is stuck, unless `stop` was called. */
@@ -130,14 +139,23 @@ export class Executor {
   }
 
   *#execute(script: Script): Task {
-    for (let next = script.next(); next.done !== true; ) {
+    for (let next = this.#nextCommand(script); next.done !== true; ) {
       const result = yield* this.#carryOut(next.value);
       // Without one of its voters, the cluster need not survive the next fault.
       const missing = this.#options.nemesis.missingVoters();
       if (missing.length > 0) this.#stuckNodes ??= missing.map(({ node }) => node);
       if (this.#stuckNodes !== undefined || this.#isStopped) return;
-      next = script.next(result);
+      next = this.#nextCommand(script, result);
     }
+  }
+
+  #nextCommand(script: Script, result?: unknown): ReturnType<Script['next']> {
+    const { clock } = this.#options;
+    const fromMs = clock.now();
+    const next = script.next(result);
+    const toMs = clock.now();
+    if (toMs - fromMs >= BUSY_MIN_MS) this.#busySpans.push({ fromMs, toMs });
+    return next;
   }
 
   *#carryOut(command: Command): Task<unknown> {

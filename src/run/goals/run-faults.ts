@@ -13,6 +13,7 @@ import {
   requiredScriptOf,
   type Script,
   type ServicePlan,
+  type Span,
   sleep,
   type Workload,
   waitFor,
@@ -85,6 +86,11 @@ export class RunFaults {
   /** Whether a node has not recovered from a fault, so that the final checks must see it as it is. */
   get isStuck(): boolean {
     return this.#executor.stuckNodes !== undefined || this.#options.nemesis.missingVoters().length > 0;
+  }
+
+  /** The times in which choosing the faults kept the clients waiting. */
+  get busySpans(): readonly Span[] {
+    return this.#executor.busySpans;
   }
 
   /** The scenario that runs now. */

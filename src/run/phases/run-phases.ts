@@ -581,7 +581,7 @@ class Phases implements RunPhases {
       excuses: {
         ...(plan.system.services === undefined ? { withoutMajority: unable } : { withoutService: unable }),
         known: [...this.#hangs.spans, ...this.#watch.knownCrashSpans],
-        ofHarness: timesWithoutLoad(plan, ofLoad),
+        ofHarness: [...timesWithoutLoad(plan, ofLoad), ...this.#faults.busySpans],
       },
       lookups: this.#options.workload.lookups,
       isDeclined: (f, error) => error !== 'not-leader' && this.#activity.isOwnRefusal(f, error),

@@ -32,7 +32,7 @@ export type Excuses = {
   readonly withoutService?: readonly Span[];
   /** A node had a hang or a crash that the plan accepts. */
   readonly known?: readonly Span[];
-  /** Faultline held the clients back, or was late itself. These are left out silently. */
+  /** Faultline held the clients back, was choosing faults, or was late itself. These are left out silently. */
   readonly ofHarness?: readonly Span[];
 };
 

@@ -44,7 +44,7 @@ it('calls that time out one after the other are one outage', () => {
 });
 
 it.each([50, 500])('calls that fail at once, every %i ms, are one outage', (everyMs) => {
-  const failures = Array.from({ length: 2000 / everyMs + 1 }, (_, i) => [50 + i * everyMs, 51 + i * everyMs, 'fail']);
+  const failures = Array.from({ length: 2000 / everyMs + 1 }, (_, i) => [50 + i * everyMs, 51 + i * everyMs, 'fail'] as const);
   const { unserved } = serviceUnder([[0, 10, 'ok'], ...failures, [2100, 2110, 'ok'], [2120, 2130, 'ok']]);
   expect(unserved).toEqual([{ fromMs: 50, toMs: 2110 }]);
 });
