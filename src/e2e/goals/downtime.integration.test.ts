@@ -7,19 +7,24 @@ const systems = new GoalSystems();
 afterAll(() => systems.remove());
 
 interface Shop {
-  services: Record<'api' | 'worker', { needs: string[] }>;
+  services: Record<'api' | 'worker', { needs: string[]; env: Record<string, string> }>;
   actions: Record<string, object>;
 }
 
 /** The downtime of the shop under a schedule, after `change` has edited its description. */
-async function downtimeOf(env: Record<string, string>, schedule: readonly object[], change: (shop: Shop) => void = () => {}) {
+async function downtimeOf(
+  env: Record<string, string>,
+  schedule: readonly object[],
+  change: (shop: Shop) => void = () => {},
+  ...options: string[]
+) {
   const system = systems.shop(env);
   const shop = JSON.parse(readFileSync(join(systems.folder, system), 'utf8'));
   change(shop);
   writeFileSync(join(systems.folder, system), JSON.stringify(shop));
   const suite = { name: 'gate', system, rate: 20, seeds: 1, timeLimit: '8s', nemesis: { schedule }, limits: { minOkDuringFaults: 0 } };
   writeFileSync(join(systems.folder, 'suite.yaml'), JSON.stringify(suite));
-  return (await systems.run('suite.yaml', '--world', 'simulated')).verdict.figures?.downtime;
+  return (await systems.run('suite.yaml', '--world', 'simulated', ...options)).verdict.figures?.downtime;
 }
 
 describe('an outage while a worker is away', () => {
@@ -38,6 +43,34 @@ describe('an outage while a worker is away', () => {
   it('is shown apart if the API needs it', async () => {
     const downtime = await downtimeOf({}, schedule, ({ services }) => services.api.needs.push('worker'));
     expect(downtime?.excused.withoutServiceMs).toBeGreaterThan(3500);
+  });
+});
+
+describe('an outage during a known crash of a worker', () => {
+  const env = { ON_ERROR: 'worker-throws', START_MS: '3000' };
+  const schedule = [
+    { kind: 'reset', between: ['worker', 'store'], loses: 'reply', at: '1s', for: '200ms' },
+    { kind: 'delay', from: 'api', to: 'store', latency: '3s', at: '1s', for: '4s' },
+  ];
+  const known = ['--known', '{ checker: crashes, service: worker, reason: later }'];
+  // With a port, the worker is ready only after START_MS.
+  const startSlowly = ({ services }: Shop) => {
+    services.worker.env['HEALTH_PORT'] = '{port}';
+  };
+
+  it('counts if no action needs that worker', async () => {
+    const downtime = await downtimeOf(env, schedule, startSlowly, ...known);
+    expect(downtime?.ms).toBeGreaterThan(3500);
+    expect(downtime?.excused).toEqual({});
+  });
+
+  it('is shown apart if the API needs it', async () => {
+    const needWorker = (shop: Shop) => {
+      startSlowly(shop);
+      shop.services.api.needs.push('worker');
+    };
+    const downtime = await downtimeOf(env, schedule, needWorker, ...known);
+    expect(downtime?.excused.knownMs).toBeGreaterThan(2500);
   });
 });
 

@@ -20,7 +20,6 @@ import {
   plural,
   possibleFaults,
   type ResolvedSystem,
-  type Span,
   serviceOf,
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
@@ -28,6 +27,7 @@ import type { DecisionLog, Nemesis } from '../../nemesis/index.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import type { Activity } from '../goals/activity.ts';
 import { durabilityOf } from '../plan/scenarios.ts';
+import type { KnownFailure } from '../record/lost-majority.ts';
 import { type LivenessEvidence, livenessOf } from './liveness.ts';
 import { ATTEMPTS, type Probed, recoveryFindings } from './recovery.ts';
 import { type Stall, StalledWrites } from './stalled-writes.ts';
@@ -63,7 +63,7 @@ export interface KnownHangsOptions {
 
 export class KnownHangs {
   /** From the beginning of each hang to the end of its restart. */
-  readonly spans: Span[] = [];
+  readonly spans: KnownFailure[] = [];
   readonly #options: KnownHangsOptions;
   /** The ids of the restarts of each node. */
   readonly #restarts = new Map<NodeId, string[]>();
@@ -163,7 +163,7 @@ export class KnownHangs {
     for (const node of left) this.#left.add(node);
     if (nodes.length === 0 || left.length > 0) return false;
 
-    const span = { fromMs: sinceMs, toMs: Number.POSITIVE_INFINITY };
+    const span = { nodes, fromMs: sinceMs, toMs: Number.POSITIVE_INFINITY };
     this.spans.push(span);
     const restartFrom = (position: number): void => {
       const node = nodes[position];

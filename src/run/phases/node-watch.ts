@@ -20,7 +20,6 @@ import {
   type ResolvedSystem,
   readsStatus,
   roundMs,
-  type Span,
   serviceOf,
   servicePlanOf,
   servicesOf,
@@ -30,6 +29,7 @@ import type { Nemesis } from '../../nemesis/index.ts';
 import { type Crash, checkCrashes } from '../checks/crash-check.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
+import type { KnownFailure } from '../record/lost-majority.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
 import type { Outage, Outages } from './outages.ts';
 import { answersIn, askNodes, describeException, type StatusResponses } from './statuses.ts';
@@ -56,7 +56,7 @@ export class NodeWatch {
   /** Without the deaths that a disk fault excuses. */
   readonly deaths: Crash[] = [];
   /** From each known crash until the node was ready again. */
-  readonly knownCrashSpans: Span[] = [];
+  readonly knownCrashSpans: KnownFailure[] = [];
   /** A sentence about the first exit in an outage that may have been deliberate, or a crash. */
   unclearExit: string | undefined;
   readonly late: LateStarts = new LateStarts();
@@ -163,7 +163,7 @@ export class NodeWatch {
 
   #timeKnownCrash(node: NodeId): void {
     const { cluster } = this.#options;
-    const span = { fromMs: cluster.clock.now(), toMs: Number.POSITIVE_INFINITY };
+    const span = { nodes: [node], fromMs: cluster.clock.now(), toMs: Number.POSITIVE_INFINITY };
     this.knownCrashSpans.push(span);
     const poll = (): void => {
       if (cluster.state(node) === 'up') span.toMs = cluster.clock.now();

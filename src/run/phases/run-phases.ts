@@ -39,7 +39,7 @@ import type { LoadCounts } from '../goals/load-counts.ts';
 import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { hadEffect, type ServiceRecord } from '../record/figures.ts';
-import { timesWithoutLoad, timesWithoutMajority } from '../record/lost-majority.ts';
+import { timesUnableToServe, timesWithoutLoad } from '../record/lost-majority.ts';
 import {
   awaitConvergence,
   checkCoreAvailability,
@@ -575,12 +575,17 @@ class Phases implements RunPhases {
   #serviceRecord(plan: Plan, faults: readonly FaultReport[]): ServiceRecord {
     const ofLoad = faults.filter((fault) => hadEffect(fault) && fault.ofCore !== true);
     const { system, cluster } = this.#options;
-    const unable = timesWithoutMajority(plan, system, ofLoad, seesLinks(plan) ? cluster.links.used() : undefined);
+    const { byFaults, byKnown } = timesUnableToServe(plan, system, {
+      faults: ofLoad,
+      knownCrashes: this.#watch.knownCrashSpans,
+      knownHangs: this.#hangs.spans,
+      dialled: seesLinks(plan) ? cluster.links.used() : undefined,
+    });
     const hasRate = plan.load.ratePerSecond > 0 && plan.load.script === undefined;
     return {
       excuses: {
-        ...(plan.system.services === undefined ? { withoutMajority: unable } : { withoutService: unable }),
-        known: [...this.#hangs.spans, ...this.#watch.knownCrashSpans],
+        ...(plan.system.services === undefined ? { withoutMajority: byFaults } : { withoutService: byFaults }),
+        known: byKnown,
         ofHarness: [...timesWithoutLoad(plan, ofLoad), ...this.#faults.busySpans],
       },
       lookups: this.#options.workload.lookups,

@@ -30,7 +30,7 @@ export type Excuses = {
   readonly withoutMajority?: readonly Span[];
   /** Our faults took a service away. */
   readonly withoutService?: readonly Span[];
-  /** A node had a hang or a crash that the plan accepts. */
+  /** A hang or a crash that the plan accepts kept the system from serving. */
   readonly known?: readonly Span[];
   /** Faultline held the clients back, was choosing faults, or was late itself. These are left out silently. */
   readonly ofHarness?: readonly Span[];

@@ -1,4 +1,4 @@
-/** When the faults of a run left the system no way to serve: no majority ran and was connected, or a needed service was away. */
+/** When faults or known failures left the system no way to serve: no majority ran and was connected, or a needed service was away. */
 import {
   cutLinks,
   drawOrder,
@@ -25,7 +25,7 @@ import {
   type WhoServes,
 } from '../../core/index.ts';
 
-/** What one fault took away, and when. */
+/** What one fault or known crash took away, and when. */
 interface Loss extends Span {
   readonly nodes?: readonly NodeId[];
   readonly links?: readonly Link[];
@@ -42,20 +42,36 @@ interface Damage {
   readonly cuts: readonly Link[];
 }
 
+/** A time in which these nodes had a hang or a crash that the plan accepts. */
+export interface KnownFailure extends Span {
+  readonly nodes: readonly NodeId[];
+}
+
+export interface Troubles {
+  /** Those that had an effect. */
+  readonly faults: readonly FaultReport[];
+  readonly knownCrashes: readonly KnownFailure[];
+  readonly knownHangs: readonly KnownFailure[];
+  /** The links that were used. Undefined if the run cannot see them. */
+  readonly dialled: readonly Link[] | undefined;
+}
+
 /**
- * `faults`: those that had an effect. `dialled`: the links that were used; undefined if the run cannot see them. The spans are in order,
- * and do not overlap.
+ * A known crash is treated like a kill, so it is no reason for an outage while the other nodes could serve. A known hang of any needed node
+ * is one, because all clients may be waiting at that node.
  */
-export function timesWithoutMajority(
+export function timesUnableToServe(
   plan: Plan,
   system: ResolvedSystem,
-  faults: readonly FaultReport[],
-  dialled: readonly Link[] | undefined,
-): Span[] {
+  { faults, knownCrashes, knownHangs, dialled }: Troubles,
+): { byFaults: Span[]; byKnown: Span[] } {
   const needed = neededNodes(plan, dialled);
-  const services = servicesToKeep(plan, system).filter(({ nodes }) => nodes.some((node) => needed.has(node)));
-  const changes = faults
-    .flatMap((fault) => lossesOf(fault, plan, system))
+  const hasNeededNode = ({ nodes }: Service | KnownFailure): boolean => nodes.some((node) => needed.has(node));
+  const services = servicesToKeep(plan, system).filter(hasNeededNode);
+  const preventService = (losses: readonly Loss[]): boolean =>
+    losses.length > 0 && !canServe(services, plan.load.concurrency, damageOf(losses));
+  const crashes = new Set<Loss>(knownCrashes);
+  const changes = [...faults.flatMap((fault) => lossesOf(fault, plan, system)), ...crashes]
     .filter(({ fromMs, toMs }) => fromMs < toMs)
     .flatMap((loss) => [
       { atMs: loss.fromMs, loss },
@@ -63,15 +79,21 @@ export function timesWithoutMajority(
     ])
     .sort((a, b) => (a.atMs === b.atMs ? 0 : a.atMs - b.atMs));
   const active = new Set<Loss>();
-  const spans: Span[] = [];
+  const byFaults: Span[] = [];
+  const byKnown: Span[] = knownHangs.filter(hasNeededNode);
   for (const [i, { atMs: fromMs, loss }] of changes.entries()) {
     if (!active.delete(loss)) active.add(loss);
     const toMs = changes[i + 1]?.atMs ?? fromMs;
-    if (toMs === fromMs || active.size === 0) continue;
-    const damage = { away: new Set([...active].flatMap(({ nodes = [] }) => nodes)), cuts: [...active].flatMap(({ links = [] }) => links) };
-    if (!canServe(services, plan.load.concurrency, damage)) spans.push({ fromMs, toMs });
+    if (toMs === fromMs || !preventService([...active])) continue;
+    const ofFaults = [...active].filter((each) => !crashes.has(each));
+    if (ofFaults.length === active.size || preventService(ofFaults)) byFaults.push({ fromMs, toMs });
+    else byKnown.push({ fromMs, toMs });
   }
-  return spans;
+  return { byFaults, byKnown };
+}
+
+function damageOf(losses: readonly Loss[]): Damage {
+  return { away: new Set(losses.flatMap(({ nodes = [] }) => nodes)), cuts: losses.flatMap(({ links = [] }) => links) };
 }
 
 /** The times in which a fault held back all clients. */
