@@ -90,7 +90,7 @@ describe('the limits of a gate', () => {
     const nothing = withFigures(99, { recovery: { ...goodFigures.recovery, longestMs: null, count: 0 } });
     const among = (good: number) => limited({ recoveryMs: 1000 }, [...Array.from({ length: good }, (_, i) => runOf('kv', i)), nothing]);
     expect(among(1)).toMatchObject({ outcome: 'inconclusive', exitCode: 2 });
-    expect(limit(among(1), 'recovery')?.note).toContain('1 of 2 runs had nothing to measure: no faults ended');
+    expect(limit(among(1), 'recovery')?.note).toContain('1 of 2 runs had nothing to measure: a recovery needs a fault');
     expect([among(18).outcome, among(19).outcome]).toEqual(['inconclusive', 'pass']);
     // One run exceeds the limit, whatever the others measured.
     expect(limited({ recoveryMs: 200 }, [runOf('kv', 1), nothing]).violated).toBe('limit');

@@ -112,7 +112,7 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         allowed: recoveryMs,
         atLeast: false,
         format: formatTime,
-        whyUnmeasured: 'no faults ended early enough before the next ones, or before the end of the load, to measure a recovery',
+        whyUnmeasured: 'a recovery needs a fault that ends well before the next one and the end of the load, without a known hang or crash',
         measure: ({ recovery }) => (countsCutShort(recovery, recoveryMs) ? recovery.cutShort.longestMs : recovery.longestMs),
         detail: ({ recovery }) => (countsCutShort(recovery, recoveryMs) ? 'no write had succeeded by then' : undefined),
       }),

@@ -10,7 +10,7 @@ export function downtimeOfRun(run: RunSummary): Downtime | undefined {
   return isSkipped(run) || run.expected === true ? undefined : (run.figures?.downtime ?? undefined);
 }
 
-/** `412 ms in deposed-leader`, `at least 2.1 s during f3 (kill)`. */
+/** `412 ms in deposed-leader`, `at least 2.1 s around f3 (kill)`. */
 export function describeDowntime(downtime: Downtime): string {
   return `${formatDowntime(downtime)}${describeOccasion(downtime)}`;
 }
@@ -19,10 +19,10 @@ export function formatDowntime({ ms, isCutShort }: Downtime): string {
   return `${isCutShort === true ? 'at least ' : ''}${formatMs(ms)}`;
 }
 
-/** What ran at the time of the downtime, with a space before it. Empty if nothing did. */
+/** What ran at the time of the downtime, with a space before it. Empty if nothing did. An outage can outlast its fault. */
 export function describeOccasion({ scenario, place, fault }: Downtime): string {
   if (scenario !== undefined) return ` in ${scenario}${place === undefined ? '' : ` at ${place}`}`;
-  return fault === undefined ? '' : ` during ${fault.id} (${fault.kind})`;
+  return fault === undefined ? '' : ` around ${fault.id} (${fault.kind})`;
 }
 
 /** The times without service that do not count. Undefined if there are none. */
