@@ -9,6 +9,8 @@ export interface RunningCluster {
   /** The settings of the run. */
   readonly config: JsonObject;
   readonly state: RunState;
+  /** Only with `--attach`: how the names of the run's own keys and tables begin. See `ClientContext.keyPrefix`. */
+  readonly keyPrefix?: string;
   /** Aborted when the function that got this cluster has ended, has taken too long, or the run ends. */
   readonly signal: AbortSignal;
   /** The host of all `ports`, unless the system declares its ports: then use `hosts`. */

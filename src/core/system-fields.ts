@@ -78,6 +78,11 @@ export interface ServiceNodes {
   /** Makes a cluster of the nodes. Called once, when all are ready and before the load; it must end within `readyTimeout`. No power cut undoes it. */
   bootstrap?(cluster: RunningCluster): unknown;
   /**
+   * Creates the run's own tables, whose names begin with `cluster.keyPrefix`. Called only with `--attach`, where `setUp` and `bootstrap` are
+   * not: once, when the nodes answer and before the load. It must end within `readyTimeout`, and must not change other data.
+   */
+  prepare?(cluster: RunningCluster): unknown;
+  /**
    * The TCP ports on which every node listens, for a program that expects a machine to itself. Its nodes then run in the world `namespaces`,
    * each with a separate IP address, and with its name as host name. Partitions cut all ports and UDP; other network faults affect these ports.
    */

@@ -65,6 +65,11 @@ export interface ClientContext {
   readonly workload?: string;
   /** Absent for simulated nodes over `Env`. */
   readonly state?: RunState;
+  /**
+   * Only with `--attach`: how the names of the run's own keys and tables begin, like `fl3k9x0a7bq2_`. It is new in each run, and safe in an
+   * SQL identifier. The keys of the operations that the client gets have it already.
+   */
+  readonly keyPrefix?: string;
   /** As in `NodeLaunch`, for a driver that dials all nodes of a system with `ports`. Absent in the simulation. */
   readonly hosts?: Readonly<Record<NodeId, string>>;
   connect(node: NodeId): Connection;
@@ -243,6 +248,8 @@ export type ProbeFunction = (node: {
   readonly signal: AbortSignal;
   /** The harness always sets it. */
   readonly state?: RunState;
+  /** Only with `--attach`: see `ClientContext.keyPrefix`. */
+  readonly keyPrefix?: string;
 }) => Json | undefined | Promise<Json | undefined>;
 
 /** One of the programs of a node that runs. Each promise waits for the effect. */

@@ -132,6 +132,7 @@ export const fieldGroups: Table = {
     },
     setUp: { ...hook(), settings: completeLaunch, ...yaml('command', 'Runs on each node before its first start') },
     bootstrap: hook(),
+    prepare: hook(),
     ports: {
       schema: that(
         'TCP ports by name, from 1 to 65535, at least { client, peer }',

@@ -29,6 +29,7 @@ export interface ReadsSettings<Config> {
   launch?(launch: Configured<Core.NodeLaunch, Config>): ShortCommand;
   setUp?(launch: Configured<Core.NodeLaunch, Config>, cluster: Configured<Core.RunningCluster, Config>): unknown;
   bootstrap?(cluster: Configured<Core.RunningCluster, Config>): unknown;
+  prepare?(cluster: Configured<Core.RunningCluster, Config>): unknown;
   simulate?(launch: Configured<Core.SimulatedLaunch, Config>): Core.Host;
   access?(settings: Settings<Config>): Core.Access | undefined;
   version?(settings: Settings<Config>): Core.ProgramCommand;

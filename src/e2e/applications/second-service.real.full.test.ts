@@ -313,5 +313,6 @@ describe.skipIf(possible !== true)('in namespaces', () => {
 
 it('covers every field of a service', () => {
   const ofServices = [...fields].flatMap(([name, { scope }]) => (scope === 'service' ? name : []));
-  expect([...tested].sort()).toEqual(ofServices.sort());
+  // Only an attached run calls `prepare`, and an application cannot be attached.
+  expect([...tested, 'prepare'].sort()).toEqual(ofServices.sort());
 });
