@@ -3,20 +3,15 @@ import type {
   Client,
   ClientContext,
   Clock,
-  ClockRule,
   Connection,
   Deadline,
   Done,
-  FileOperation,
-  FilePattern,
   Json,
   JsonObject,
-  LastingDiskRule,
   Link,
   Links,
   Ms,
   NodeId,
-  OperationClass,
   Probe,
   RunningCluster,
   RunState,
@@ -25,10 +20,12 @@ import type {
   TraceItem,
 } from '../core/index.ts';
 import { FaultlineError } from '../core/index.ts';
+import type { Clocks, Disks, Processes } from './capabilities.ts';
 
 /**
- * Runs the nodes, and does to them everything that a run needs. It uses callbacks, because promises would hide the order of events in
- * the simulation. Each callback is called once, with an error if the request did not take effect.
+ * The nodes of a run, and the ways to reach them. Faults of processes, disks and clocks are capabilities (`capabilities.ts`). It uses
+ * callbacks, because promises would hide the order of events in the simulation.
+ * Each callback is called once, with an error if the request did not take effect.
  */
 export interface Cluster {
   /** All nodes of the run, running or not. */
@@ -36,50 +33,22 @@ export interface Cluster {
   readonly clock: Clock;
   readonly links: Links;
   readonly capabilities: Capabilities;
-  /** The next four are absent for simulated nodes over `Env`. Simulated Node programs have the first two. */
+  /** Each of these three is a text if the cluster lacks it: the reason. `processesOf`, `disksOf` and `clocksOf` accept both. */
+  readonly processes: Processes | string;
+  readonly disks: Disks | string;
+  readonly clocks: Clocks | string;
+  /** The next three are absent for simulated nodes over `Env`. Simulated Node programs have the first two. */
   readonly runState?: RunState;
   /** Calls the `bootstrap` of this node's service, if it has one. */
   bootstrap?(node: NodeId, config: JsonObject, done: Done): void;
   /** Calls the function of a fault. The error has the code `refusedNow` if the function says that it cannot do this now. */
   control?(call: ControlCall, done: (error: Error | undefined, answer?: Json) => void): void;
-  /** Deletes the data of a node that is down. The node is set up again before its next start. */
-  rebuild(node: NodeId, done: Done): void;
   /** Calls back when the node can serve, or when a job has succeeded. It is an error to start a running node, or a `lost` node (code `node-lost`). */
   start(node: NodeId, options: StartOptions, done: (error: Error | undefined, started?: { readonly boot: number }) => void): void;
-  /** Sends SIGKILL and waits for the exit. If the node is already down, the error is `node-down`. */
-  kill(node: NodeId, done: Done): void;
-  /** Lets the node end in an orderly way: sends its stop signal and waits for the exit. A node that takes too long is killed. */
-  stop(node: NodeId, done: Done): void;
-  /** Calls back once every thread of the node is stopped; `resume` calls back once the node runs again. */
-  pause(node: NodeId, done: Done): void;
-  resume(node: NodeId, done: Done): void;
-  /**
-   * Stops all nodes at one instant and kills them. Their disks keep what was durable, plus a part of the rest that the seed chooses.
-   * `hasData`, only for real processes: the nodes that had written to their disk under load.
-   */
-  powerCut(nodes: readonly NodeId[], done: (error: Error | undefined, loss?: PowerCutLoss, hasData?: readonly NodeId[]) => void): void;
-  /** Only for real processes. To be called before each operation of the load, so that `powerCut` knows what was written under load. */
-  noteLoad?(): void;
-  /** Only for real processes. Equal texts mean that the node runs the same program. Undefined if it is not ready, or cannot be inspected. */
-  readonly identifyProgram?: (node: NodeId, done: (program: string | undefined) => void) => void;
-  /** Sets how a node's clock runs from now on, also after restarts. Undefined restores the clock of the plan. */
-  skew(node: NodeId, clock: ClockRule | undefined, done: Done): void;
-  /** Sets the rule of a fault for a node's disk; undefined removes it. Rules of several faults all apply, also after restarts. */
-  disk(node: NodeId, fault: string, rule: DiskRule | undefined, done: Done): void;
-  /** What the disk rules of a fault have done so far. */
-  diskEffect(fault: string): DiskEffect;
-  /** Only on FUSE disks. */
-  readonly files?: FileWatches;
   /** Only for real processes: passes on each line of the nodes' logs, soon after it was written, until the returned function is called. */
   watchLogs?(listener: (node: NodeId, line: string) => void): () => void;
-  /** These nodes, and those that a power cut must strike with them because they share a disk. */
-  poweredWith?(nodes: readonly NodeId[]): readonly NodeId[];
-  /** Deletes the disk of a node that is down. The node cannot start again. */
-  wipe(node: NodeId, done: Done): void;
   /** Why this node must never start again: its disk is gone or damaged, or it was a one-shot script. Undefined if it can start. */
   lost(node: NodeId): string | undefined;
-  /** Whether a fault has made the node's disk fail since its last start. */
-  hasDiskFailed?(node: NodeId): boolean;
   /** A client thread's connection to a node. The rules of both links apply to it. */
   connect(thread: ThreadId, node: NodeId): Connection;
   /** The address that a client thread must dial so that the rules of its links apply. Absent for simulated nodes over `Env`. */
@@ -111,24 +80,6 @@ export interface Cluster {
   drive(main: (finish: (error?: Error) => void) => void, done: Done): void;
   /** Ends everything that was started, in order, and removes temporary files. May be called at any time, once. */
   close(done: Done): void;
-}
-
-/** The file operations of nodes that are up. */
-export interface FileWatches {
-  /**
-   * Holds the n-th matching operation of these nodes, and all later ones of its node. The returned function removes the watch and ends the
-   * hold. If the node is killed or loses power meanwhile, these operations never happen.
-   */
-  watch(nodes: readonly NodeId[], pattern: FilePattern, occurrence: number, held: (held: HeldOperation) => void): () => void;
-  /** The operations that these nodes have made so far, with entries for each node. */
-  classes(nodes: readonly NodeId[], done: (classes: readonly OperationClass[]) => void): void;
-}
-
-export interface HeldOperation {
-  readonly node: NodeId;
-  readonly operation: FileOperation;
-  /** Becomes true if the operation goes on before the watch is removed: its node is paused or stopped, or the hold has lasted too long. */
-  readonly hasPassed: boolean;
 }
 
 export interface ControlCall {
@@ -243,53 +194,6 @@ export interface StartOptions {
 }
 
 export type NodeState = 'down' | 'starting' | 'up' | 'paused';
-
-/** Damage that is done at once. `rot`: one durable bit flips. `truncate`: the end of a file is gone. */
-export type DiskRule = LastingDiskRule | { readonly kind: 'rot' | 'truncate' };
-
-export function isLasting(rule: DiskRule): rule is LastingDiskRule {
-  return rule.kind !== 'rot' && rule.kind !== 'truncate';
-}
-
-export interface DiskEffect {
-  /** Number of disk calls that were delayed or skipped, or that failed. */
-  readonly calls: number;
-  /** Of a full disk: whether a write has succeeded on it, in space that its file had. */
-  readonly hasFitted?: boolean;
-  /** Bytes that differ from what the node wrote. */
-  readonly damaged: readonly { readonly node: NodeId; readonly file: string; readonly offset: number }[];
-}
-
-export type PowerCutLoss = Readonly<Record<NodeId, NodeLoss>>;
-
-/** Number of bytes that a node lost, and whether its last record is incomplete (torn). Only the FUSE disk gives the other fields. */
-export type NodeLoss = {
-  readonly lostBytes: number;
-  readonly torn: boolean;
-  /** The files that lost most. */
-  readonly files?: readonly FileLoss[];
-  readonly filesOmitted?: number;
-  /** The first changes of names that were undone: `rename log.tmp to log`. */
-  readonly undone?: readonly string[];
-  readonly undoneOmitted?: number;
-};
-
-type FileLoss = {
-  readonly file: string;
-  /** Zero if it lost only a change of its length. */
-  readonly lostBytes: number;
-  /** Where the first lost change began, or where it was torn. */
-  readonly offset: number;
-  readonly torn: boolean;
-  /** The file had been removed or replaced, and the power cut has brought it back. */
-  readonly isBack?: true;
-  /** The page at `offset` was lost, and a later one survived. */
-  readonly isReordered?: true;
-  /** The file has kept a length without the bytes up to it. */
-  readonly hasZeros?: true;
-  /** Where the run's folder has the file as the power cut left it. */
-  readonly copy?: string;
-};
 
 /** Which kinds of faults this cluster supports. A string is the reason why it does not. */
 export interface Capabilities {

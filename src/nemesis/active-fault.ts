@@ -1,4 +1,4 @@
-import type { Cluster, DiskEffect, PowerCutLoss } from '../cluster/index.ts';
+import { type Cluster, clocksOf, type Disks as DiskCalls, type DiskEffect, type PowerCutLoss, processesOf } from '../cluster/index.ts';
 import {
   type Clock,
   type ClockRule,
@@ -45,7 +45,7 @@ export interface Proof {
   readonly reason?: string;
 }
 
-export type Disks = Pick<Cluster, 'disk' | 'diskEffect' | 'wipe' | 'lost'>;
+export type Disks = DiskCalls & Pick<Cluster, 'lost'>;
 
 /** Stops the processes of these nodes until the fault ends, and damages their disks meanwhile if `damage` is given. */
 export function createNodeFault(
@@ -66,7 +66,7 @@ export function createNodeFault(
     if (damage === undefined || disks.lost(node) !== undefined) return done();
     damaged.push(node);
     if (damage === 'wipe') disks.wipe(node, done);
-    else disks.disk(node, id, { kind: damage }, done);
+    else disks.setRule(node, id, { kind: damage }, done);
   };
 
   return {
@@ -103,7 +103,11 @@ export function createNodeFault(
 export function createRestartFault(
   id: string,
   groups: readonly (readonly NodeId[])[],
-  { keeper, clock, cluster }: { readonly keeper: NodeKeeper; readonly clock: Clock; readonly cluster: Pick<Cluster, 'identifyProgram'> },
+  {
+    keeper,
+    clock,
+    cluster,
+  }: { readonly keeper: NodeKeeper; readonly clock: Clock; readonly cluster: Pick<Cluster, 'processes' | 'clock'> },
   { settings, isLasting = false }: { readonly settings?: JsonObject; readonly isLasting?: boolean } = {},
 ): ActiveFault {
   const strikes = new Map<NodeId, Strike>();
@@ -111,7 +115,8 @@ export function createRestartFault(
   const left = [...groups];
   const restarts: GracefulRestart[] = [];
   const givenAtMs: Record<NodeId, Ms> = {};
-  const changes = isLasting && cluster.identifyProgram !== undefined ? new ProgramChanges(cluster.identifyProgram) : undefined;
+  const { identifyProgram } = processesOf(cluster);
+  const changes = isLasting && identifyProgram !== undefined ? new ProgramChanges(identifyProgram) : undefined;
   let completedAtMs: Ms | undefined;
   let isRestarting = false;
   let ended: (() => void) | undefined;
@@ -194,7 +199,7 @@ function proveDamage(
   disks: Disks,
 ): Proof {
   if (reached.length === 0) return proveStrikes(strikes, {});
-  const damaged = disks.diskEffect(id).damaged.map((damage) => ({ ...damage }));
+  const damaged = disks.effect(id).damaged.map((damage) => ({ ...damage }));
   const refused = reached.filter((node) => disks.lost(node) !== undefined);
   const effect: JsonObject = { exited: inForce(strikes), damaged, boots: { ...boots }, ...(refused.length === 0 ? {} : { refused }) };
   const proof = proveStrikes(strikes, effect);
@@ -277,9 +282,9 @@ export function createClockFault(id: string, rule: ClockRule, nodes: readonly No
 /** A fault that slows disks until it ends, or puts one write in the wrong place. */
 export function createDiskFault(id: string, rule: LastingDiskRule, nodes: readonly NodeId[], disks: Disks): ActiveFault {
   return createRuleFault(nodes, disks, {
-    begin: (node, done) => disks.disk(node, id, rule, done),
-    end: (node, done) => disks.disk(node, id, undefined, done),
-    prove: (strikes) => proveDiskRule(rule, strikes, disks.diskEffect(id)),
+    begin: (node, done) => disks.setRule(node, id, rule, done),
+    end: (node, done) => disks.setRule(node, id, undefined, done),
+    prove: (strikes) => proveDiskRule(rule, strikes, disks.effect(id)),
   });
 }
 
@@ -300,7 +305,7 @@ export function createFailingDiskFault(
       });
     },
     end(done) {
-      const repair = (node: NodeId, answer: Done): void => disks.disk(node, id, undefined, answer);
+      const repair = (node: NodeId, answer: Done): void => disks.setRule(node, id, undefined, answer);
       askEach(
         nodes,
         () => false,
@@ -308,7 +313,7 @@ export function createFailingDiskFault(
         () => keeper.release(id, done),
       );
     },
-    proof: () => proveDiskRule(rule, strikes, disks.diskEffect(id)),
+    proof: () => proveDiskRule(rule, strikes, disks.effect(id)),
   };
 }
 
@@ -361,18 +366,18 @@ interface Skew {
 const slowestPpm = -900_000;
 const rightClock: ClockRule = { offsetMs: 0, driftPpm: 0 };
 
-export function createClockSkews(cluster: Pick<Cluster, 'clock' | 'skew'>, planned: Readonly<Record<NodeId, ClockRule>>): ClockSkews {
+export function createClockSkews(cluster: Pick<Cluster, 'clock' | 'clocks'>, planned: Readonly<Record<NodeId, ClockRule>>): ClockSkews {
   const skews = new Map<NodeId, Map<string, Skew>>();
   return {
     begin(fault, node, rule, done) {
       const own = skews.get(node) ?? new Map<string, Skew>();
       skews.set(node, own.set(fault, { rule, sinceMs: cluster.clock.now() }));
-      cluster.skew(node, sum(node, own), done);
+      clocksOf(cluster).skew(node, sum(node, own), done);
     },
     end(fault, node, done) {
       const own = skews.get(node);
       if (own === undefined || !own.delete(fault)) return done();
-      cluster.skew(node, own.size === 0 ? undefined : sum(node, own), done);
+      clocksOf(cluster).skew(node, own.size === 0 ? undefined : sum(node, own), done);
     },
   };
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { disksOf } from '../cluster/index.ts';
 import type { FaultStep } from '../core/index.ts';
 import { nodes, play } from './test-play.ts';
 
@@ -153,7 +154,7 @@ describe('the heal phase', () => {
     const { world, nemesis, heal, failures } = play([{ id: 'f1', kind: 'kill', target: ['n2'], when: { atMs: 100 }, forMs: 100 }]);
     world.runUntil(1000);
     world.die('n1');
-    world.cluster.wipe('n1', () => {});
+    disksOf(world.cluster).wipe('n1', () => {});
     world.runUntil(1010);
     nemesis.died('n1');
     expect(heal()).toBeUndefined();

@@ -1,4 +1,4 @@
-import type { Cluster, NodeDeath, StartOptions } from '../cluster/index.ts';
+import { type Cluster, disksOf, type NodeDeath, type StartOptions } from '../cluster/index.ts';
 import {
   addTo,
   type CorePlan,
@@ -147,7 +147,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       waiting.add(earlier, phaseAtMs, { begun, never });
     },
     ...(plan.faultsDrawn === true ? { endOfDrawn: () => phaseAtMs + plan.phases.safetyMs } : {}),
-    seenOperations: createSeenOperations(plan, cluster.files),
+    seenOperations: createSeenOperations(plan, disksOf(cluster).files),
     begun(step) {
       context.triggers.stepBegan();
       for (const other of steps) if (other !== step) other.disturb();
@@ -305,7 +305,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     membership: new Membership({ system: plan.system, clock: cluster.clock, replicas, leaderOf }),
     rebuild(node, done) {
       options.record('node-rebuilt', { node, boot: cluster.boot(node) });
-      cluster.rebuild(node, done);
+      disksOf(cluster).rebuild(node, done);
     },
     seed: plan.seed,
     nodes,
@@ -317,7 +317,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     links: cluster.links,
     keeper,
     clocks: createClockSkews(cluster, plan.simulation?.clocks ?? {}),
-    disks: cluster,
+    disks: { ...disksOf(cluster), lost: (node) => cluster.lost(node) },
     loadGate: new LoadGate(),
     cluster,
     failed: options.failed,

@@ -9,7 +9,7 @@
  * fail because of it. A node that was ready before but does not become ready after a restart does not fail the heal either, and the next
  * heal tries it again: it may be waiting for something that the faults took away.
  */
-import { type Cluster, notBack, type PowerCutLoss, type StartOptions } from '../cluster/index.ts';
+import { type Cluster, disksOf, notBack, type PowerCutLoss, processesOf, type StartOptions } from '../cluster/index.ts';
 import { type Done, FaultlineError, GRACE_FACTOR, type JsonObject, type LastingDiskRule, type NodeId } from '../core/index.ts';
 import type { Strike, Strikes } from './targets.ts';
 import { createNodeStates, type Hold } from './targets.ts';
@@ -54,7 +54,7 @@ export interface NodeKeeper {
   heal(kept: readonly string[], done: Done): void;
 }
 
-/** See `Cluster.powerCut`. */
+/** See `Disks.powerCut`. */
 type PowerCutDone = (strikes: Strikes, loss: PowerCutLoss, hasData: readonly NodeId[] | undefined) => void;
 
 export interface NodeKeeperEvents {
@@ -83,18 +83,20 @@ export function createNodeKeeper(
 ): NodeKeeper {
   const mover = createMover(cluster, nodes, startOptions, events);
   const { turns, stateOf, settle, whenSettled } = mover;
+  const processes = processesOf(cluster);
+  const disks = disksOf(cluster);
 
   return {
-    kill: (fault, targets, done, whileDown) => strikeEach(targets, 'downBy', cluster.kill, fault, done, whileDown),
+    kill: (fault, targets, done, whileDown) => strikeEach(targets, 'downBy', processes.kill, fault, done, whileDown),
     restart(fault, targets, settings, done, whileDown) {
       for (const node of targets) stateOf(node).settings.set(fault, settings);
-      strikeEach(targets, 'downBy', cluster.stop, fault, (strikes) => release(fault, () => done(strikes)), whileDown);
+      strikeEach(targets, 'downBy', processes.stop, fault, (strikes) => release(fault, () => done(strikes)), whileDown);
     },
     addSettings: (fault, node, settings) => void stateOf(node).settings.set(fault, settings),
-    pause: (fault, targets, done) => strikeEach(targets, 'pausedBy', cluster.pause, fault, done),
+    pause: (fault, targets, done) => strikeEach(targets, 'pausedBy', processes.pause, fault, done),
     powerCut,
     failDisks: (fault, targets, rule, done) =>
-      strikeEach(targets, 'diskFailsBy', (node, answer) => cluster.disk(node, fault, rule, answer), fault, done),
+      strikeEach(targets, 'diskFailsBy', (node, answer) => disks.setRule(node, fault, rule, answer), fault, done),
     release,
     onceStarted: (node, listener) => stateOf(node).started.push(listener),
     died,
@@ -183,7 +185,7 @@ export function createNodeKeeper(
         settle();
       };
       if (victims.length === 0) answer();
-      else cluster.powerCut(victims, answer);
+      else disks.powerCut(victims, answer);
     });
   }
 
@@ -282,7 +284,7 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
         settle();
       };
       if (move === 'start') start(node, answer);
-      else cluster[move](node, answer);
+      else processesOf(cluster)[move](node, answer);
     });
   }
 

@@ -1,15 +1,15 @@
 /** Compares what nodes run before and after they get another binary. A module whose `launch` ignores the setting upgrades nothing. */
-import type { Cluster } from '../cluster/index.ts';
+import type { Processes } from '../cluster/index.ts';
 import { forAll, type NodeId } from '../core/index.ts';
 
 export class ProgramChanges {
-  readonly #identify: NonNullable<Cluster['identifyProgram']>;
+  readonly #identify: NonNullable<Processes['identifyProgram']>;
   readonly #before = new Map<NodeId, string | undefined>();
   readonly #isUnchanged = new Map<NodeId, boolean>();
   #comparingCount = 0;
   #compared: (() => void) | undefined;
 
-  constructor(identify: NonNullable<Cluster['identifyProgram']>) {
+  constructor(identify: NonNullable<Processes['identifyProgram']>) {
     this.#identify = identify;
   }
 

@@ -33,7 +33,7 @@ import { createServiceFault, type ServiceFaultContext } from './service-fault.ts
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext, targetOfPartition } from './targets.ts';
 
 export interface ResolveContext extends TargetContext, ServiceFaultContext, ClusterFaultContext {
-  readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'identifyProgram' | 'poweredWith'>;
+  readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'processes' | 'clock'>;
   leader(service?: string): NodeId | undefined;
   readonly clocks: ClockSkews;
   readonly disks: Disks;
@@ -65,7 +65,7 @@ export function resolveStep(step: FaultStep, order: number, context: ResolveCont
 function resolveNodeFault(step: NodeStep, order: number, context: ResolveContext): StepResolution {
   const resolution = resolveTarget(step.target, context, step.id);
   if ('waitsFor' in resolution) return resolution;
-  const struck = (step.kind === 'power-cut' ? context.cluster.poweredWith?.(resolution.ends) : undefined) ?? resolution.ends;
+  const struck = (step.kind === 'power-cut' ? context.disks.poweredWith?.(resolution.ends) : undefined) ?? resolution.ends;
   if (struck.length === 0) return { impossible: `${describeTarget(step.target)} of ${context.nodes.length} nodes is nobody` };
   if (context.faults[step.kind]?.purpose === 'membership' && struck.length > 1)
     return { impossible: `${step.kind} takes one node out of the voters, not ${struck.length}` };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Cluster, refusedNow, tooLate } from '../cluster/index.ts';
+import { type Cluster, processesOf, refusedNow, tooLate } from '../cluster/index.ts';
 import { FaultlineError, type FaultStep, type Probe, type Request } from '../core/index.ts';
 import { createServiceFault } from './service-fault.ts';
 import { play } from './test-play.ts';
@@ -65,8 +65,12 @@ describe('a fault that nodes begin and end on request', () => {
 
   it.each<[string, string, (cluster: Cluster) => void]>([
     ['stays up', 'missing', () => {}],
-    ['is being killed', 'merged', ({ kill }) => kill('n1', () => {})],
-    ['is killed and back at once', 'merged', ({ kill, start }) => kill('n1', () => start('n1', { args: [], config: {} }, () => {}))],
+    ['is being killed', 'merged', (cluster) => processesOf(cluster).kill('n1', () => {})],
+    [
+      'is killed and back at once',
+      'merged',
+      (cluster) => processesOf(cluster).kill('n1', () => cluster.start('n1', { args: [], config: {} }, () => {})),
+    ],
   ])('whose connection breaks while the node %s is %s', (_, state, strike) => {
     const { cluster, runUntil } = createTestWorld(['n1']);
     const fault = createServiceFault('f1 (stale)', { begin }, ['n1'], {

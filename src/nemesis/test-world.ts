@@ -103,25 +103,29 @@ export function createTestWorld(nodes: readonly NodeId[]): TestWorld {
         else done(undefined, { boot: boots.get(node) ?? 0 });
       });
     },
-    kill: (node, done) => ask('kill', node, strikeMs, ['up', 'paused'], () => states.set(node, 'down'), done),
-    stop: (node, done) => ask('stop', node, strikeMs, ['up', 'paused'], () => states.set(node, 'down'), done),
-    pause: (node, done) => ask('pause', node, strikeMs, ['up'], () => states.set(node, 'paused'), done),
-    resume: (node, done) => ask('resume', node, strikeMs, ['paused'], () => states.set(node, 'up'), done),
-    powerCut(victims, done) {
-      calls.push(`power-cut ${victims.join(',')} @${clock.now()}`);
-      clock.timer(strikeMs, () => {
-        const refusal = victims.map((node) => refusals.get(`power-cut ${node}`)).find((error) => error !== undefined);
-        if (refusal !== undefined) return done(refusal);
-        for (const node of victims) states.set(node, 'down');
-        return done(undefined, Object.fromEntries(victims.map((node) => [node, { lostBytes: 7, torn: false }])));
-      });
+    processes: {
+      kill: (node, done) => ask('kill', node, strikeMs, ['up', 'paused'], () => states.set(node, 'down'), done),
+      stop: (node, done) => ask('stop', node, strikeMs, ['up', 'paused'], () => states.set(node, 'down'), done),
+      pause: (node, done) => ask('pause', node, strikeMs, ['up'], () => states.set(node, 'paused'), done),
+      resume: (node, done) => ask('resume', node, strikeMs, ['paused'], () => states.set(node, 'up'), done),
     },
-    skew: (node, rule, done) => ask('skew', node, strikeMs, anyState, () => clocks.set(node, rule), done),
-    disk: (node, fault, rule, done) =>
-      ask('disk', node, strikeMs, rule?.kind === 'rot' ? ['down'] : anyState, () => disks.apply(node, fault, rule), done),
-    diskEffect: disks.effect,
-    rebuild: (node, done) => ask('rebuild', node, strikeMs, ['down'], () => {}, done),
-    wipe: (node, done) => ask('wipe', node, strikeMs, ['down'], () => disks.wipe(node), done),
+    clocks: { skew: (node, rule, done) => ask('skew', node, strikeMs, anyState, () => clocks.set(node, rule), done) },
+    disks: {
+      powerCut(victims, done) {
+        calls.push(`power-cut ${victims.join(',')} @${clock.now()}`);
+        clock.timer(strikeMs, () => {
+          const refusal = victims.map((node) => refusals.get(`power-cut ${node}`)).find((error) => error !== undefined);
+          if (refusal !== undefined) return done(refusal);
+          for (const node of victims) states.set(node, 'down');
+          return done(undefined, Object.fromEntries(victims.map((node) => [node, { lostBytes: 7, torn: false }])));
+        });
+      },
+      setRule: (node, fault, rule, done) =>
+        ask('disk', node, strikeMs, rule?.kind === 'rot' ? ['down'] : anyState, () => disks.apply(node, fault, rule), done),
+      effect: disks.effect,
+      rebuild: (node, done) => ask('rebuild', node, strikeMs, ['down'], () => {}, done),
+      wipe: (node, done) => ask('wipe', node, strikeMs, ['down'], () => disks.wipe(node), done),
+    },
     lost: disks.lost,
     connect: () => ({ open: false, send: (_request, done) => done({ ok: false, error: 'refused' }), close: () => {} }),
     ask: (_node, _request, done) => done(undefined, { status: 200, body: null }),

@@ -4,7 +4,9 @@
  * message too. A file operation is held until the step releases it. Events are matched by equal fields; `@f3` stands for any node that step
  * f3 resolved to and `!@f3` for any other.
  */
+
 import type { Cluster, HeldOperation } from '../cluster/index.ts';
+import { disksOf } from '../cluster/index.ts';
 import {
   describeOperation,
   type Frame,
@@ -71,7 +73,7 @@ interface Armed {
   hit(by: NodeId, cause?: Cause): void;
 }
 
-export function createTriggers(cluster: Pick<Cluster, 'clock' | 'links' | 'files' | 'watchLogs'>, context: Context): Triggers {
+export function createTriggers(cluster: Pick<Cluster, 'clock' | 'links' | 'disks' | 'watchLogs'>, context: Context): Triggers {
   const { clock, links } = cluster;
   const armed = new Set<Armed>();
   let unwatch: (() => void) | undefined;
@@ -126,8 +128,9 @@ export function createTriggers(cluster: Pick<Cluster, 'clock' | 'links' | 'files
   function watchFiles(entry: Armed): (() => void) | undefined {
     const pattern = filePatternOf(entry.when);
     const nodes = pattern === undefined ? [] : context.nodes.filter((node) => nodeFits(entry.when, node, context));
-    if (pattern === undefined || nodes.length === 0 || cluster.files === undefined) return undefined;
-    const release = cluster.files.watch(nodes, pattern, entry.left, (held) => {
+    const { files } = disksOf(cluster);
+    if (pattern === undefined || nodes.length === 0 || files === undefined) return undefined;
+    const release = files.watch(nodes, pattern, entry.left, (held) => {
       entry.unwatch = undefined;
       entry.hit(held.node, causeOf(held, release));
     });

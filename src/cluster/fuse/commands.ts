@@ -1,7 +1,7 @@
 /** What the controller and the disk's process tell each other. */
 import { join } from 'node:path';
 import type { LastingDiskRule, Ms, NodeId, OperationClass, System } from '../../core/index.ts';
-import type { NodeLoss } from '../cluster.ts';
+import type { NodeLoss } from '../capabilities.ts';
 import type { VolumeCall } from './calls.ts';
 import type { RecordedCall } from './recording.ts';
 import type { NodeChange, Watch, WatchEvent } from './watches.ts';

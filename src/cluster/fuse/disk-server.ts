@@ -10,7 +10,7 @@ import {
   orUndefined,
   packageUrl,
 } from '../../core/index.ts';
-import type { NodeLoss } from '../cluster.ts';
+import type { NodeLoss } from '../capabilities.ts';
 import type { VolumeCall } from './calls.ts';
 import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, type DiskSettings, effectsFileIn } from './commands.ts';
 import type { DiskEffects } from './faulty-disk.ts';

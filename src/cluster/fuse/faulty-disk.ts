@@ -1,6 +1,6 @@
 /** What faults do to a volume: they delay, skip and fail its syncs, fill it, and cut its power. */
 import type { LastingDiskRule, Ms, NodeId } from '../../core/index.ts';
-import type { NodeLoss } from '../cluster.ts';
+import type { NodeLoss } from '../capabilities.ts';
 import { DiskRules } from '../disk-model/index.ts';
 import type { Inode } from './inode.ts';
 import type { SyncMark, Volume } from './volume.ts';

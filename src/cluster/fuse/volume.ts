@@ -9,7 +9,7 @@
  */
 import { constants } from 'node:fs';
 import type { Ms, NodeId, System } from '../../core/index.ts';
-import type { NodeLoss } from '../cluster.ts';
+import type { NodeLoss } from '../capabilities.ts';
 import {
   alwaysLosing,
   BLOCK_BYTES,

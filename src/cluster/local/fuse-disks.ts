@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FaultlineError, type Ms, type NodeId, toError } from '../../core/index.ts';
-import { type FileWatches, type HeldOperation, isLasting, type NodeLoss, type PowerCutLoss } from '../cluster.ts';
+import { type FileWatches, type HeldOperation, isLasting, type NodeLoss, type PowerCutLoss } from '../capabilities.ts';
 import { type DiskEvent, DiskServer, type DiskSettings } from '../fuse/index.ts';
 import type { LocalNode } from './local-node.ts';
 import { type DiskOwner, killVictim, type NodeDisks, notRestoredCode, type PowerCutEvents } from './node-disks.ts';

@@ -6,6 +6,7 @@ import type { Connection, Json, NodeLaunch, Program, Reply, System, TraceItem } 
 import { resolved } from '../../system/test-resolve.ts';
 import { deadline } from '../../test-wait.ts';
 import type { NodeDeath } from '../cluster.ts';
+import { clocksOf } from '../index.ts';
 import { createLocalCluster, type LocalCluster } from './index.ts';
 import { findProcessesOfRun } from './process-tree.ts';
 import { readThreadStates, readVariable } from './procfs.ts';
@@ -45,7 +46,7 @@ describe('a local cluster', () => {
     await received(cluster, 'n2', ['hello']);
     const connection = cluster.connect('c0', 'n2');
     expect(await sent(connection, '/status')).toMatchObject({ ok: true, response: { status: 200, body: { node: 'n2', boot: 1 } } });
-    await completed((done) => cluster.kill('n2', done));
+    await completed((done) => cluster.processes.kill('n2', done));
     expect(await start(cluster, 'n2')).toEqual({ boot: 2 });
     await vi.waitUntil(async () => {
       await ask(cluster, 'n1', '/send/n2/again');
@@ -75,7 +76,7 @@ describe('a local cluster', () => {
   it('refuses requests to a node that is down', async () => {
     const { cluster } = await openRun();
     await startAll(cluster);
-    await completed((done) => cluster.kill('n3', done));
+    await completed((done) => cluster.processes.kill('n3', done));
     expect(await sent(cluster.connect('c0', 'n3'), '/status')).toEqual({ ok: false, error: 'refused' });
     await expect(ask(cluster, 'n3', '/status')).rejects.toMatchObject({ code: 'node-down' });
   });
@@ -99,7 +100,7 @@ describe('a local cluster', () => {
         socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNRESET' ? 'accepted' : code));
       });
     for (let round = 0; round < 2; round += 1) {
-      await completed((done) => cluster.kill('n2', done));
+      await completed((done) => cluster.processes.kill('n2', done));
       expect(await Promise.all(ports.map(dial))).toEqual(['ECONNREFUSED', 'ECONNREFUSED', 'ECONNREFUSED']);
       await start(cluster, 'n2');
       expect(await Promise.all(ports.map(dial))).toEqual(['accepted', 'accepted', 'accepted']);
@@ -111,7 +112,7 @@ describe('a local cluster', () => {
     await startAll(cluster);
     await vi.waitUntil(() => items.length === 3, deadline);
     await ask(cluster, 'n1', '/trace/one');
-    await completed((done) => cluster.kill('n1', done));
+    await completed((done) => cluster.processes.kill('n1', done));
     // Trace events from before the exit are passed on before the kill calls back.
     expect(items.map(describeItem)).toContain('n1 1/2 said');
     await start(cluster, 'n1');
@@ -142,13 +143,13 @@ describe('a local cluster', () => {
     const { cluster, deaths } = await openRun();
     await startAll(cluster);
     await ask(cluster, 'n1', '/write/never%20synced');
-    await completed((done) => cluster.pause('n2', done));
+    await completed((done) => cluster.processes.pause('n2', done));
     const loss = await new Promise((resolve, reject) => {
-      cluster.powerCut(['n1', 'n2'], (error, what) => (error === undefined ? resolve(what) : reject(error)));
+      cluster.disks.powerCut(['n1', 'n2'], (error, what) => (error === undefined ? resolve(what) : reject(error)));
     });
     expect(loss).toMatchObject({ n1: { lostBytes: expect.any(Number) }, n2: { lostBytes: 0, torn: false } });
     expect(cluster.nodes.map(cluster.state)).toEqual(['down', 'down', 'up']);
-    await expect(completed((done) => cluster.powerCut(['n1'], done))).rejects.toMatchObject({ code: 'node-down' });
+    await expect(completed((done) => cluster.disks.powerCut(['n1'], done))).rejects.toMatchObject({ code: 'node-down' });
     expect(await start(cluster, 'n1')).toEqual({ boot: 2 });
     expect(deaths).toEqual([]);
   });
@@ -157,7 +158,7 @@ describe('a local cluster', () => {
     const { cluster } = await openRun();
     await startAll(cluster, ['forgetful']);
     await ask(cluster, 'n1', '/write/kept');
-    await expect(completed((done) => cluster.powerCut(['n1', 'n2'], done))).rejects.toMatchObject({ code: 'power-cut-not-noted' });
+    await expect(completed((done) => cluster.disks.powerCut(['n1', 'n2'], done))).rejects.toMatchObject({ code: 'power-cut-not-noted' });
     expect(await ask(cluster, 'n1', '/status')).toMatchObject({ boot: 1, data: 'kept' });
   });
 
@@ -175,7 +176,7 @@ describe('a local cluster', () => {
     const { cluster, runId } = await openRun({ stopTimeoutMs: 100 });
     await start(cluster, 'n1', ['parent']);
     await start(cluster, 'n2', ['stubborn']);
-    await completed((done) => cluster.pause('n2', done));
+    await completed((done) => cluster.processes.pause('n2', done));
     const starting = start(cluster, 'n3', ['silent']);
     // A process shows no environment while it is inside `execve`.
     await expect.poll(() => findProcessesOfRun(runId).length).toBe(4);
@@ -197,7 +198,7 @@ describe('a local cluster', () => {
         cluster.clock.timer(0, () => calls.push('timer'));
         cluster.start('n1', { args: [], config: {} }, (failed) => {
           expect(failed).toBeUndefined();
-          cluster.kill('n1', () => calls.push('killed'));
+          cluster.processes.kill('n1', () => calls.push('killed'));
           cluster.start('n2', { args: [], config: {} }, () => calls.push('started'));
           cluster.clock.timer(1, () => calls.push('late timer'));
           finish(new Error('enough'));
@@ -214,7 +215,7 @@ describe('a local cluster', () => {
   it('refuses unknown nodes', async () => {
     const { cluster } = await openRun();
     await expect(start(cluster, 'n9')).rejects.toMatchObject({ code: 'unknown-node' });
-    await expect(completed((done) => cluster.powerCut(['n9'], done))).rejects.toMatchObject({ code: 'unknown-node' });
+    await expect(completed((done) => cluster.disks.powerCut(['n9'], done))).rejects.toMatchObject({ code: 'unknown-node' });
     expect(cluster.capabilities.can('earthquake')).toContain('earthquake');
   });
 
@@ -260,7 +261,7 @@ describe('a local cluster', () => {
       await program.kill();
       expect(processesOfN1(runId)).not.toContain(first);
       await vi.waitUntil(() => processesOfN1(runId).length === 2, deadline);
-      await completed((done) => cluster.kill('n1', done));
+      await completed((done) => cluster.processes.kill('n1', done));
       expect(processesOfN1(runId)).toEqual([]);
       expect(deaths).toEqual([]);
     });
@@ -279,26 +280,26 @@ describe('a local cluster', () => {
   it('refuses faults of clocks, misdirected writes, and full disks if the nodes have no disks of their own', async () => {
     const { cluster } = await openRun();
     const refused = { code: 'platform-unsupported' };
-    await expect(completed((done) => cluster.skew('n1', { offsetMs: 5, driftPpm: 0 }, done))).rejects.toMatchObject(refused);
+    await expect(completed((done) => clocksOf(cluster).skew('n1', { offsetMs: 5, driftPpm: 0 }, done))).rejects.toMatchObject(refused);
     for (const rule of [{ kind: 'misdirect' }, { kind: 'fail', error: 'ENOSPC' }] as const)
-      await expect(completed((done) => cluster.disk('n1', 'f1', rule, done))).rejects.toMatchObject(refused);
+      await expect(completed((done) => cluster.disks.setRule('n1', 'f1', rule, done))).rejects.toMatchObject(refused);
   });
 
   it('flips one bit of a stopped node, and removes the disk of another for good', async () => {
     const { cluster, deaths } = await openRun();
     await startAll(cluster);
     await ask(cluster, 'n1', `/write/${'a'.repeat(100)}`);
-    for (const node of ['n1', 'n2']) await completed((done) => cluster.kill(node, done));
-    await completed((done) => cluster.disk('n1', 'f1', { kind: 'rot' }, done));
+    for (const node of ['n1', 'n2']) await completed((done) => cluster.processes.kill(node, done));
+    await completed((done) => cluster.disks.setRule('n1', 'f1', { kind: 'rot' }, done));
     // A second damage could hide the first one.
-    await completed((done) => cluster.disk('n1', 'f1', { kind: 'rot' }, done));
-    const { damaged } = cluster.diskEffect('f1');
+    await completed((done) => cluster.disks.setRule('n1', 'f1', { kind: 'rot' }, done));
+    const { damaged } = cluster.disks.effect('f1');
     expect(damaged).toEqual([{ node: 'n1', file: 'file', offset: expect.any(Number) }]);
     await start(cluster, 'n1');
     const { data } = (await ask(cluster, 'n1', '/status')) as { data: string };
     const changed = [...Buffer.from(data, 'utf8')].findIndex((byte) => byte !== 'a'.charCodeAt(0));
     expect([data.length, changed]).toEqual([expect.any(Number), damaged[0]?.offset]);
-    await completed((done) => cluster.wipe('n2', done));
+    await completed((done) => cluster.disks.wipe('n2', done));
     expect(cluster.lost('n2')).toBe('the disk of n2 is gone');
     await expect(start(cluster, 'n2')).rejects.toMatchObject({ code: 'node-lost' });
     expect(deaths).toEqual([]);

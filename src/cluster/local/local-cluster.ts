@@ -15,6 +15,7 @@ import {
   toError,
   type UsedImage,
 } from '../../core/index.ts';
+import type { Disks, Processes } from '../capabilities.ts';
 import { type Cluster, isRefusal, refusedNow, unknownNode } from '../cluster.ts';
 import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } from './cluster-parts.ts';
 import { callBack } from './drive.ts';
@@ -42,6 +43,8 @@ const CRASH_LOOP_FAILURES_MIN = 3;
 const LASTING_MS: Ms = 5000;
 
 export interface LocalCluster extends Cluster {
+  readonly processes: Processes;
+  readonly disks: Disks;
   /** CLOCK_MONOTONIC in milliseconds when `clock` is zero. It converts trace times to times of `clock`. */
   readonly monotonicStartMs: number;
   /** The ports of the node's current process, without proxies. Undefined unless the node is up or paused. */
@@ -250,7 +253,7 @@ function noteStart({ localNodes, writtenData }: OpenCluster, node: NodeId): void
 }
 
 function clusterOf(open: OpenCluster): LocalCluster {
-  const { nodes, runClock, machines, stdio, localNodes, observers, drive } = open;
+  const { nodes, runClock, machines, stdio, localNodes, observers, clocks, drive } = open;
   return {
     nodes,
     clock: runClock,
@@ -266,12 +269,6 @@ function clusterOf(open: OpenCluster): LocalCluster {
       const wrapped = localNodes.get(node)?.state() === 'up' ? machines?.containerOf(node)?.exec(own) : undefined;
       return wrapped && { ...wrapped, env: { ...wrapped.env, ...marks } };
     },
-    identifyProgram(node, done) {
-      const answer = drive.bound(done);
-      callBack(programOf(open, node), (_, program) => answer(program));
-    },
-    noteLoad: () => open.writtenData.noteLoad((node) => localNodes.get(node)?.state() === 'up'),
-    poweredWith: (victims) => nodesPoweredWith(open.system, victims),
     images: () => open.containers.images(),
     restarts: () => (open.ends.size === 0 ? undefined : Object.fromEntries([...open.ends].map(([node, all]) => [node, all.length]))),
     remarks: () => remarksOf(open),
@@ -287,10 +284,22 @@ function clusterOf(open: OpenCluster): LocalCluster {
     ...defined({ client: machines?.client }),
     ...(stdio && { endMessages: () => stdio.router.finish() }),
     ...systemCalls(open),
-    ...processCalls(open),
-    ...diskCalls(open),
+    start: startCall(open),
+    processes: processCalls(open),
+    disks: diskCalls(open),
+    clocks:
+      clocks === undefined
+        ? 'it was opened without separate clocks'
+        : { skew: (node, rule, done) => clocks.set(node, rule, drive.bound(done)) },
+    lost: (node) => (open.finished.has(node) ? `${node} has finished` : open.disks.lost(node)),
+    diskFailure: open.disks.failure,
     ...clientCalls(open),
-    ...watchCalls(open),
+    watchLogs(listener) {
+      const removals = nodes.map((node) => open.outputs.of(node).lines?.watch(drive.bound((line) => listener(node, line))));
+      return () => {
+        for (const remove of removals) remove?.();
+      };
+    },
     ports: (node) => localNodes.get(node)?.ports(),
     state: (node) => localNodes.get(node)?.state() ?? 'down',
     boot: (node) => localNodes.get(node)?.boot() ?? 0,
@@ -341,8 +350,26 @@ function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: Ope
   };
 }
 
-function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop' | 'pause' | 'resume' | 'skew'> {
-  const { disks, outages, clocks, drive } = open;
+function startCall(open: OpenCluster): Cluster['start'] {
+  const { disks } = open;
+  return (node, how, done) =>
+    onNode(open, node, done, (localNode, answer) =>
+      disks.prepare(localNode, (noDisk) => {
+        if (noDisk !== undefined) return answer(noDisk);
+        localNode.start(how, (error, started) => {
+          if (error !== undefined) return answer(open.finished.has(node) ? undefined : error);
+          open.containers.endRefusal(node);
+          if (localNode.state() === 'up') disks.changed?.(node, 'up');
+          open.containers.whenDurable(node, (unsynced) =>
+            unsynced === undefined ? disks.calls.attach(node, (untraced) => answer(untraced, started)) : answer(unsynced),
+          );
+        });
+      }),
+    );
+}
+
+function processCalls(open: OpenCluster): Processes {
+  const { disks, outages, drive } = open;
   const withOutage =
     (node: NodeId, how: Outage['how'], answer: Done): Done =>
     (error) => {
@@ -351,20 +378,6 @@ function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop
       else disks.whenSettled(() => answer(error));
     };
   return {
-    start: (node, how, done) =>
-      onNode(open, node, done, (localNode, answer) =>
-        disks.prepare(localNode, (noDisk) => {
-          if (noDisk !== undefined) return answer(noDisk);
-          localNode.start(how, (error, started) => {
-            if (error !== undefined) return answer(open.finished.has(node) ? undefined : error);
-            open.containers.endRefusal(node);
-            if (localNode.state() === 'up') disks.changed?.(node, 'up');
-            open.containers.whenDurable(node, (unsynced) =>
-              unsynced === undefined ? disks.calls.attach(node, (untraced) => answer(untraced, started)) : answer(unsynced),
-            );
-          });
-        }),
-      ),
     kill: (node, done) => onNode(open, node, done, (localNode, answer) => localNode.kill(withOutage(node, 'down', answer))),
     stop: (node, done) =>
       onNode(open, node, done, (localNode, answer) => {
@@ -381,17 +394,14 @@ function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop
         outages.end(node);
         localNode.resume((error) => (error === undefined ? disks.calls.attach(node, answer) : answer(error)));
       }),
-    skew(node, rule, done) {
+    identifyProgram(node, done) {
       const answer = drive.bound(done);
-      if (clocks !== undefined) clocks.set(node, rule, answer);
-      else setImmediate(() => answer(new FaultlineError('platform-unsupported', 'This cluster was opened without clocks of its own.')));
+      callBack(programOf(open, node), (_, program) => answer(program));
     },
   };
 }
 
-function diskCalls(
-  open: OpenCluster,
-): Pick<LocalCluster, 'powerCut' | 'disk' | 'diskEffect' | 'diskFailure' | 'hasDiskFailed' | 'rebuild' | 'wipe' | 'lost'> {
+function diskCalls(open: OpenCluster): Disks {
   const { disks, outages, proxies, drive } = open;
   return {
     powerCut(victims, done) {
@@ -427,15 +437,14 @@ function diskCalls(
         open.containers.requireData(victims, (none) => (none === undefined ? cut() : answer(none))),
       );
     },
-    disk: (node, fault, rule, done) =>
+    setRule: (node, fault, rule, done) =>
       onNode(open, node, done, (localNode, answer) => {
         if (rule?.kind === 'misdirect') withAbility(open, 'misdirected-write', answer, answer);
         else disks.set(localNode, fault, rule, answer);
       }),
-    diskEffect: (fault) => disks.effect(fault),
+    effect: (fault) => disks.effect(fault),
     wipe: (node, done) => onNode(open, node, done, (localNode, answer) => disks.wipe(localNode, answer)),
-    lost: (node) => (open.finished.has(node) ? `${node} has finished` : disks.lost(node)),
-    hasDiskFailed: (node) => disks.hasFailed(node),
+    hasFailed: (node) => disks.hasFailed(node),
     rebuild: (node, done) =>
       onNode(open, node, done, (localNode, answer) => {
         disks.erase(localNode);
@@ -444,11 +453,13 @@ function diskCalls(
         open.writtenData.forget(node);
         setImmediate(answer);
       }),
-    diskFailure: disks.failure,
+    noteLoad: () => open.writtenData.noteLoad((node) => open.localNodes.get(node)?.state() === 'up'),
+    poweredWith: (victims) => nodesPoweredWith(open.system, victims),
+    ...fileWatches(open),
   };
 }
 
-function watchCalls({ disks: { files }, drive, nodes, outputs }: OpenCluster): Pick<Cluster, 'files' | 'watchLogs'> {
+function fileWatches({ disks: { files }, drive }: OpenCluster): Pick<Disks, 'files'> {
   return {
     ...(files && {
       files: {
@@ -460,12 +471,6 @@ function watchCalls({ disks: { files }, drive, nodes, outputs }: OpenCluster): P
         classes: (asked, done) => files.classes(asked, drive.bound(done)),
       },
     }),
-    watchLogs(listener) {
-      const removals = nodes.map((node) => outputs.of(node).lines?.watch(drive.bound((line) => listener(node, line))));
-      return () => {
-        for (const remove of removals) remove?.();
-      };
-    },
   };
 }
 

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { makeFolder } from '../../test-resources.ts';
-import type { NodeLoss } from '../cluster.ts';
+import type { NodeLoss } from '../capabilities.ts';
 import type { DiskOwner } from './node-disks.ts';
 import { ZeroedFiles } from './zeroed-files.ts';
 

@@ -2,7 +2,7 @@
 import { lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { defined, orUndefined } from '../../core/index.ts';
-import type { NodeLoss } from '../cluster.ts';
+import type { NodeLoss } from '../capabilities.ts';
 import type { DiskOwner } from './node-disks.ts';
 
 const FOLDER = 'zeroed';

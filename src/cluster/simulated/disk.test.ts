@@ -28,7 +28,7 @@ describe('a simulated disk', () => {
         fill(toy, 6, () =>
           read(toy, (text) => {
             before = text;
-            toy.cluster.disk('n1', 'f1', { kind: 'rot' }, () =>
+            toy.cluster.disks.setRule('n1', 'f1', { kind: 'rot' }, () =>
               read(toy, (rotten) => {
                 after = rotten;
                 finish();
@@ -40,7 +40,7 @@ describe('a simulated disk', () => {
       const changed = [...before].flatMap((char, index) => (after[index] === char ? [] : [index]));
       expect(changed).toHaveLength(1);
       expect(changed[0]).toBeLessThan(before.length - 20);
-      expect(toy.cluster.diskEffect('f1').damaged).toEqual([{ node: 'n1', file: 'file', offset: changed[0] }]);
+      expect(toy.cluster.disks.effect('f1').damaged).toEqual([{ node: 'n1', file: 'file', offset: changed[0] }]);
       places.add(changed[0] ?? -1);
     }
     expect(places.size).toBeGreaterThan(10);
@@ -56,7 +56,7 @@ describe('a simulated disk', () => {
           for (let piece = 0; piece < 4; piece += 1) env.disk.append('file', Buffer.alloc(10, 'x'), [], () => undefined);
         });
         toy.cluster.clock.timer(50, () =>
-          toy.cluster.powerCut(['n1'], (_error, losses) => {
+          toy.cluster.disks.powerCut(['n1'], (_error, losses) => {
             lost.push(losses?.['n1'] ?? {});
             toy.cluster.start('n1', { args: [], config: {} }, () =>
               read(toy, (text) => {
@@ -75,8 +75,8 @@ describe('a simulated disk', () => {
 
   it('damages nothing if too little was written', () => {
     const toy = createToy();
-    drive(toy, (finish) => fill(toy, 2, () => toy.cluster.disk('n1', 'f1', { kind: 'rot' }, finish)));
-    expect(toy.cluster.diskEffect('f1').damaged).toEqual([]);
+    drive(toy, (finish) => fill(toy, 2, () => toy.cluster.disks.setRule('n1', 'f1', { kind: 'rot' }, finish)));
+    expect(toy.cluster.disks.effect('f1').damaged).toEqual([]);
   });
 
   it('puts a misdirected write on older bytes, and zeros in its place', () => {
@@ -84,7 +84,7 @@ describe('a simulated disk', () => {
     let text = '';
     drive(toy, (finish) =>
       fill(toy, 5, () =>
-        toy.cluster.disk('n1', 'f1', { kind: 'misdirect' }, () =>
+        toy.cluster.disks.setRule('n1', 'f1', { kind: 'misdirect' }, () =>
           fill(toy, 2, () =>
             read(toy, (found) => {
               text = found;
@@ -95,7 +95,7 @@ describe('a simulated disk', () => {
       ),
     );
     expect(text).toHaveLength(70);
-    const [{ offset = -1 } = {}] = toy.cluster.diskEffect('f1').damaged;
+    const [{ offset = -1 } = {}] = toy.cluster.disks.effect('f1').damaged;
     expect(text.slice(offset, offset + 10)).toBe('piece 0 / ');
     expect(offset).toBeLessThanOrEqual(20);
     expect(text.slice(50, 60)).toBe('\0'.repeat(10));
@@ -108,7 +108,7 @@ describe('a simulated disk', () => {
       const toy = createToy({ seed });
       drive(toy, (finish) =>
         fill(toy, 2, () =>
-          toy.cluster.disk('n1', 'f1', { kind: 'fail', error: 'EIO' }, () => {
+          toy.cluster.disks.setRule('n1', 'f1', { kind: 'fail', error: 'EIO' }, () => {
             toy.run('n1', (env, say) => env.disk.append('file', Buffer.from('more'), [], () => env.disk.sync('file', () => say('synced'))));
             toy.cluster.clock.timer(100, () =>
               toy.cluster.start('n1', { args: [], config: {} }, () =>
@@ -123,7 +123,7 @@ describe('a simulated disk', () => {
       );
       expect(toy.deaths).toEqual(['n1: exit code 70 after a failed disk call']);
       expect(toy.log.join()).not.toContain('synced');
-      expect(toy.cluster.diskEffect('f1').calls).toBe(1);
+      expect(toy.cluster.disks.effect('f1').calls).toBe(1);
     }
     expect(left).toContain('piece 0 / piece 1 / ');
     expect(left).toContain('piece 0 / piece 1 / more');
@@ -138,11 +138,11 @@ describe('a simulated disk', () => {
     let text = '';
     drive(toy, (finish) =>
       fill(toy, 1, () =>
-        toy.cluster.disk('n1', 'f1', { kind: 'fail', error: 'ENOSPC' }, () => {
+        toy.cluster.disks.setRule('n1', 'f1', { kind: 'fail', error: 'ENOSPC' }, () => {
           toy.run('n1', write('lost'));
           toy.run('n1', write('lost'));
           toy.cluster.clock.timer(100, () =>
-            toy.cluster.disk('n1', 'f1', undefined, () => {
+            toy.cluster.disks.setRule('n1', 'f1', undefined, () => {
               toy.run('n1', write('kept'));
               toy.cluster.clock.timer(100, () =>
                 read(toy, (found) => {
@@ -158,7 +158,7 @@ describe('a simulated disk', () => {
     const full = 'ENOSPC: no space left on device, write';
     expect(toy.log.map((line) => line.split(' ').slice(2).join(' '))).toEqual(expect.arrayContaining([full, full, 'written']));
     expect(text).toBe('piece 0 / kept');
-    expect(toy.cluster.diskEffect('f1').calls).toBe(2);
+    expect(toy.cluster.disks.effect('f1').calls).toBe(2);
   });
 
   it('delays each call while a rule for a slow disk is in force', () => {
@@ -171,10 +171,10 @@ describe('a simulated disk', () => {
             env.disk.append('file', Buffer.from('x'), [], () => env.disk.sync('file', () => say(String(env.now() - since))));
           });
         if (latencyMs === 0) write();
-        else toy.cluster.disk('n1', 'f1', { kind: 'slow', latencyMs }, write);
+        else toy.cluster.disks.setRule('n1', 'f1', { kind: 'slow', latencyMs }, write);
         toy.cluster.clock.timer(5000, finish);
       });
-      return { ms: Number(toy.log[0]?.split(' ')[2]), delayed: toy.cluster.diskEffect('f1').calls };
+      return { ms: Number(toy.log[0]?.split(' ')[2]), delayed: toy.cluster.disks.effect('f1').calls };
     };
     const [quick, slow] = [took(0), took(1000)];
     expect(quick.delayed).toBe(0);
@@ -198,12 +198,12 @@ describe('a simulated disk', () => {
       });
     drive(toy, (finish) =>
       fill(toy, 6, () =>
-        toy.cluster.kill('n1', () =>
+        toy.cluster.processes.kill('n1', () =>
           start('n1', () => {
             expect(toy.cluster.lost('n1')).toBeUndefined();
-            toy.cluster.kill('n1', () =>
-              toy.cluster.disk('n1', 'f1', { kind: 'rot' }, () =>
-                start('n1', () => toy.cluster.kill('n2', () => toy.cluster.wipe('n2', () => start('n2', finish)))),
+            toy.cluster.processes.kill('n1', () =>
+              toy.cluster.disks.setRule('n1', 'f1', { kind: 'rot' }, () =>
+                start('n1', () => toy.cluster.processes.kill('n2', () => toy.cluster.disks.wipe('n2', () => start('n2', finish)))),
               ),
             );
           }),

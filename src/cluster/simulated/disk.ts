@@ -7,7 +7,7 @@ import {
   type SimulatedDiskPlan,
   type StoragePort,
 } from '../../core/index.ts';
-import { type DiskRule, isLasting } from '../cluster.ts';
+import { type DiskRule, isLasting } from '../capabilities.ts';
 import { type CutDraw, type DiskError, DiskRules, type DiskTally, drawsOfCut, type Loss, type Range, Space } from '../disk-model/index.ts';
 import { DiskFile } from './disk-file.ts';
 import type { EventLoop } from './event-loop.ts';

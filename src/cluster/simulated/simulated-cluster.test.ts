@@ -87,8 +87,8 @@ describe('a simulated cluster', () => {
     const toy = createToy();
     drive(toy, (finish) => {
       toy.run('n2', (env, say) => env.timer(50, () => say('timer')));
-      toy.cluster.clock.timer(10, () => toy.cluster.pause('n2', () => toy.run('n1', (env) => env.send('n2', 'hello'))));
-      toy.cluster.clock.timer(500, () => toy.cluster.resume('n2', () => toy.cluster.clock.timer(1, finish)));
+      toy.cluster.clock.timer(10, () => toy.cluster.processes.pause('n2', () => toy.run('n1', (env) => env.send('n2', 'hello'))));
+      toy.cluster.clock.timer(500, () => toy.cluster.processes.resume('n2', () => toy.cluster.clock.timer(1, finish)));
     });
     expect(toy.log.map((line) => line.split(' ').slice(1).join(' '))).toEqual(['n2/1 got hello from n1', 'n2/1 timer']);
     expect(Number(toy.log[0]?.split(' ')[0])).toBeGreaterThanOrEqual(500);
@@ -101,7 +101,7 @@ describe('a simulated cluster', () => {
         env.timer(50, () => say('never'));
         env.disk.append('file', Buffer.from('kept'), [], () => env.disk.sync('file', () => say('synced')));
       });
-      toy.cluster.clock.timer(40, () => toy.cluster.kill('n1', () => toy.cluster.start('n1', { args: [], config: {} }, again)));
+      toy.cluster.clock.timer(40, () => toy.cluster.processes.kill('n1', () => toy.cluster.start('n1', { args: [], config: {} }, again)));
       const again = () => {
         toy.run('n1', (env, say) => env.disk.read('file', (_error, bytes) => say(`read ${Buffer.from(bytes ?? []).toString()}`)));
         toy.cluster.clock.timer(100, finish);
@@ -117,7 +117,7 @@ describe('a simulated cluster', () => {
       const idle = toy.cluster.connect('c0', 'n1');
       idle.send({ method: 'GET', path: '/none' }, (reply) => replies.push(JSON.stringify(reply)));
       toy.run('n2', (env) => env.fatal('cannot go on'));
-      toy.cluster.clock.timer(20, () => toy.cluster.kill('n1', () => undefined));
+      toy.cluster.clock.timer(20, () => toy.cluster.processes.kill('n1', () => undefined));
       toy.cluster.clock.timer(40, () => {
         replies.push(`open ${idle.open}`);
         toy.cluster.connect('c0', 'n1').send({ method: 'GET', path: '/' }, (reply) => replies.push(JSON.stringify(reply)));
@@ -139,7 +139,7 @@ describe('a simulated cluster', () => {
           );
         });
         toy.cluster.clock.timer(50, () =>
-          toy.cluster.powerCut(['n1', 'n2'], () =>
+          toy.cluster.disks.powerCut(['n1', 'n2'], () =>
             toy.cluster.start('n1', { args: [], config: {} }, () => {
               toy.run('n1', (env, say) => env.disk.read('file', (_error, bytes) => say(`read ${Buffer.from(bytes ?? []).toString()}`)));
               toy.cluster.clock.timer(50, finish);
@@ -164,12 +164,12 @@ describe('a simulated cluster', () => {
     const look = (): void => toy.run('n1', (env) => shown.push(env.now()));
     drive(toy, (finish) => {
       const { clock } = toy.cluster;
-      toy.cluster.skew('n1', { offsetMs: 500, driftPpm: 100_000 }, () => {
+      toy.cluster.clocks.skew('n1', { offsetMs: 500, driftPpm: 100_000 }, () => {
         look();
         toy.run('n1', (env, say) => env.timer(110, () => say('timer')));
         clock.timer(1000, () => {
           look();
-          toy.cluster.skew('n1', undefined, () => {
+          toy.cluster.clocks.skew('n1', undefined, () => {
             look();
             clock.timer(2000, () => {
               look();
@@ -194,7 +194,7 @@ describe('a simulated cluster', () => {
     const look = (): void => toy.run('n1', (env) => shown.push(env.now()));
     drive(toy, (finish) => {
       const { clock } = toy.cluster;
-      toy.cluster.skew('n1', { offsetMs: -300, driftPpm: 0 }, () => {
+      toy.cluster.clocks.skew('n1', { offsetMs: -300, driftPpm: 0 }, () => {
         look();
         clock.timer(200, look);
         clock.timer(1000, () => {
@@ -212,12 +212,12 @@ describe('a simulated cluster', () => {
     const toy = createToy();
     const replies: string[] = [];
     drive(toy, (finish) => {
-      toy.cluster.pause('n1', () => {
+      toy.cluster.processes.pause('n1', () => {
         toy.onRequest = (env, say) => say(`served in boot ${env.boot}`);
         const connection = toy.cluster.connect('c0', 'n1');
         connection.send({ method: 'PUT', path: '/late' }, () => replies.push('answered'));
         toy.cluster.clock.timer(50, () => connection.close());
-        toy.cluster.clock.timer(100, () => toy.cluster.resume('n1', () => toy.cluster.clock.timer(50, finish)));
+        toy.cluster.clock.timer(100, () => toy.cluster.processes.resume('n1', () => toy.cluster.clock.timer(50, finish)));
       });
     });
     expect(toy.log.map((line) => line.split(' ').slice(1).join(' '))).toEqual(['n1/1 served in boot 1']);

@@ -40,20 +40,21 @@ export function createSimulatedCluster(options: SimulatedClusterOptions): Simula
   for (const node of nodes) members.set(node, createNode(node, options, base, network, clients));
 
   return {
-    ...base.sharedCalls(),
+    ...base.sharedCalls({
+      kill: (node, done) =>
+        base.onRunning([node], done, () => {
+          base.at(node).kill();
+          done();
+        }),
+      powerCut: (victims, done) =>
+        void loop.soon(() => {
+          const down = victims.find((node) => base.at(node).state === 'down');
+          if (down !== undefined) return done(new FaultlineError('node-down', `A power-cut affects running nodes, but ${down} is down.`));
+          for (const node of victims) base.at(node).kill();
+          done(undefined, Object.fromEntries(victims.map((node) => [node, base.at(node).disk.cutPower()])));
+        }),
+    }),
     start: (node, how, done) => void loop.soon(() => base.at(node).start(how, done)),
-    kill: (node, done) =>
-      base.onRunning([node], done, () => {
-        base.at(node).kill();
-        done();
-      }),
-    powerCut: (victims, done) =>
-      void loop.soon(() => {
-        const down = victims.find((node) => base.at(node).state === 'down');
-        if (down !== undefined) return done(new FaultlineError('node-down', `A power-cut affects running nodes, but ${down} is down.`));
-        for (const node of victims) base.at(node).kill();
-        done(undefined, Object.fromEntries(victims.map((node) => [node, base.at(node).disk.cutPower()])));
-      }),
     connect: (thread, node) => clients.connect(thread, node, base.at(node)),
     ask: (node, probe, done, timeoutMs) => ask(base, node, probe, done, timeoutMs),
     drive(main, done) {

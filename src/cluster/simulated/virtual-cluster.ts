@@ -1,20 +1,16 @@
 /** What the two simulated clusters share: virtual time, links, observers, and the calls that do not depend on what a node is. */
 import { type Clock, type ClockRule, type Done, FaultlineError, type NodeId, nodesWithJobs, type Plan } from '../../core/index.ts';
 import { createLinkTable, type LinkTable } from '../../network/index.ts';
-import {
-  type Cluster,
-  type ClusterObserver,
-  type DiskRule,
-  type LateStart,
-  type NodeDeath,
-  type NodeState,
-  unknownNode,
-} from '../cluster.ts';
+import type { Clocks, DiskRule, Disks, Processes } from '../capabilities.ts';
+import { type Cluster, type ClusterObserver, type LateStart, type NodeDeath, type NodeState, unknownNode } from '../cluster.ts';
 import type { DiskTally } from '../disk-model/index.ts';
 import { EventLoop } from './event-loop.ts';
 import { Journal } from './journal.ts';
 
 export interface SimulatedCluster extends Cluster {
+  readonly processes: Processes;
+  readonly disks: Disks;
+  readonly clocks: Clocks;
   /** Records all events for the digest. The run adds its history and verdicts. */
   readonly journal: Journal;
   /** Microseconds of virtual time. */
@@ -96,7 +92,11 @@ export class VirtualCluster<Node extends VirtualNode> {
       : new FaultlineError('nothing-left-to-happen', 'The run never ended: nothing was left to happen.');
   }
 
-  sharedCalls(): Omit<SimulatedCluster, 'start' | 'kill' | 'powerCut' | 'connect' | 'ask' | 'drive'> {
+  /** The two simulations end a node in different ways. */
+  sharedCalls({
+    kill,
+    powerCut,
+  }: Pick<Processes, 'kill'> & Pick<Disks, 'powerCut'>): Omit<SimulatedCluster, 'start' | 'connect' | 'ask' | 'drive'> {
     const { nodes, loop, journal } = this;
     return {
       nodes,
@@ -106,42 +106,50 @@ export class VirtualCluster<Node extends VirtualNode> {
       journal,
       nowUs: () => loop.nowUs,
       eventCount: () => loop.eventCount,
-      stop: (node, done) => this.onRunning([node], done, () => this.at(node).stop(done)),
-      pause: (node, done) => this.#inState(node, 'up', done, () => this.at(node).pause()),
-      resume: (node, done) => this.#inState(node, 'paused', done, () => this.at(node).resume()),
-      skew: (node, rule, done) =>
-        void loop.soon(() => {
-          this.at(node).clock.set(rule);
-          journal.record(loop.nowUs, 'clock', node, 0, rule === undefined ? 'as planned' : `${rule.offsetMs} ms, ${rule.driftPpm} ppm`);
-          done();
-        }),
-      disk: (node, fault, rule, done) =>
-        void loop.soon(() => {
-          this.at(node).disk.apply(fault, rule);
-          done();
-        }),
-      diskEffect: (fault) => {
-        const tallies = nodes.map((node) => ({ node, ...this.at(node).disk.tally(fault) }));
-        return {
-          calls: tallies.reduce((sum, { calls }) => sum + calls, 0),
-          hasFitted: tallies.some(({ hasFitted }) => hasFitted),
-          damaged: tallies.flatMap(({ node, damaged }) => damaged.map((place) => ({ node, ...place }))),
-        };
+      processes: {
+        kill,
+        stop: (node, done) => this.onRunning([node], done, () => this.at(node).stop(done)),
+        pause: (node, done) => this.#inState(node, 'up', done, () => this.at(node).pause()),
+        resume: (node, done) => this.#inState(node, 'paused', done, () => this.at(node).resume()),
       },
-      wipe: (node, done) =>
-        void loop.soon(() => {
-          if (this.at(node).state !== 'down')
-            return done(new FaultlineError('node-running', `The disk of ${node} is taken away only while it is down.`));
-          this.at(node).wipe();
-          done();
-        }),
-      rebuild: (node, done) =>
-        void loop.soon(() => {
-          this.erase(node);
-          done();
-        }),
+      clocks: {
+        skew: (node, rule, done) =>
+          void loop.soon(() => {
+            this.at(node).clock.set(rule);
+            journal.record(loop.nowUs, 'clock', node, 0, rule === undefined ? 'as planned' : `${rule.offsetMs} ms, ${rule.driftPpm} ppm`);
+            done();
+          }),
+      },
+      disks: {
+        powerCut,
+        setRule: (node, fault, rule, done) =>
+          void loop.soon(() => {
+            this.at(node).disk.apply(fault, rule);
+            done();
+          }),
+        effect: (fault) => {
+          const tallies = nodes.map((node) => ({ node, ...this.at(node).disk.tally(fault) }));
+          return {
+            calls: tallies.reduce((sum, { calls }) => sum + calls, 0),
+            hasFitted: tallies.some(({ hasFitted }) => hasFitted),
+            damaged: tallies.flatMap(({ node, damaged }) => damaged.map((place) => ({ node, ...place }))),
+          };
+        },
+        wipe: (node, done) =>
+          void loop.soon(() => {
+            if (this.at(node).state !== 'down')
+              return done(new FaultlineError('node-running', `The disk of ${node} is taken away only while it is down.`));
+            this.at(node).wipe();
+            done();
+          }),
+        rebuild: (node, done) =>
+          void loop.soon(() => {
+            this.erase(node);
+            done();
+          }),
+        hasFailed: (node) => this.at(node).disk.hasFailed,
+      },
       lost: (node) => this.at(node).lost,
-      hasDiskFailed: (node) => this.at(node).disk.hasFailed,
       observe: (observer) => void this.observers.push(observer),
       state: (node) => this.at(node).state,
       boot: (node) => this.at(node).boot,

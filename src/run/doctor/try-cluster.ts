@@ -1,5 +1,7 @@
 /** Tries whether the nodes start, use their links, agree, and read the clocks that Faultline sets. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { clocksOf } from '../../cluster/index.ts';
 import { defined, type Json, type Link, type Ms, type NodeId, nodesForClients, serviceOf, stdioOf, worldNamed } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { startNodes } from '../phases/start-nodes.ts';
@@ -144,7 +146,7 @@ export async function changeClock(trial: Trial, written: Written | undefined): P
   const [node = ''] = trial.nodes;
   let isDecided = false;
   const changing = trial
-    .call((done) => trial.cluster.skew(node, { offsetMs: 0, driftPpm: 0 }, done))
+    .call((done) => clocksOf(trial.cluster).skew(node, { offsetMs: 0, driftPpm: 0 }, done))
     .finally(() => {
       isDecided = true;
     });

@@ -1,4 +1,5 @@
 /** Tries whether a node and its data come back after a kill. */
+import { processesOf } from '../../cluster/index.ts';
 import { isTolerated, type Json, stdioOf } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import type { Answer, Trial } from './trial.ts';
@@ -10,7 +11,7 @@ export async function comeBack(trial: Trial, written: Written | undefined): Prom
   const what = `${node} comes back after a kill`;
   const from = performance.now();
   const failed =
-    (await trial.call((done) => trial.cluster.kill(node, done))) ??
+    (await trial.call((done) => processesOf(trial.cluster).kill(node, done))) ??
     (await trial.call((done) => trial.cluster.start(node, trial.options(), done)));
   if (failed !== undefined) trial.stop(what, describeFailure(failed));
   trial.report({ what: `${what} (${formatDuration(performance.now() - from)})`, works: true });

@@ -2,7 +2,9 @@
  * The phases of a cluster that starts on the files of a crash: it reads what is left, writes, restarts in good order, and reads again.
  * Some damage shows only at the second start. The history continues the one from before the crash.
  */
+
 import type { NodeDeath } from '../../cluster/index.ts';
+import { processesOf } from '../../cluster/index.ts';
 import {
   type ClientEvent,
   Deadline,
@@ -143,7 +145,7 @@ class Recovery {
     recorder.nemesis('phase', { name: 'heal' });
     // A service stops before those that it needs.
     for (const { nodes } of servicesOf(plan.system).toReversed())
-      await Promise.all(nodes.map((node) => promised((done) => cluster.stop(node, done))));
+      await Promise.all(nodes.map((node) => promised((done) => processesOf(cluster).stop(node, done))));
     await this.#start(true, 'second');
     await this.#sleep(plan.phases.settleMs ?? 0);
     recorder.nemesis('phase', { name: 'final-reads' });

@@ -1,4 +1,5 @@
 import type { Cluster, ClusterObserver, NodeDeath } from '../../cluster/index.ts';
+import { disksOf } from '../../cluster/index.ts';
 import {
   brief,
   CONDITION_POLL_MS,
@@ -276,7 +277,7 @@ export class NodeWatch {
         const polled = boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
         const observation = body === undefined ? undefined : serviceOf(system, node).observation.readStatus?.(body);
         if (observation !== undefined) this.#observed({ node, atMs: roundMs(clock.now()), ...observation, polled });
-        if (observation?.halted === true && 'boot' in polled && cluster.hasDiskFailed?.(node) === true) {
+        if (observation?.halted === true && 'boot' in polled && disksOf(cluster).hasFailed?.(node) === true) {
           this.#halted.add(node);
           this.#nemesis.halted(node);
         }

@@ -1,4 +1,5 @@
 import type { StartOptions } from '../../cluster/index.ts';
+import { disksOf } from '../../cluster/index.ts';
 import {
   type CheckerResult,
   type ClientContext,
@@ -275,6 +276,7 @@ class Phases implements RunPhases {
   #watchActivity(): Activity {
     const { plan, cluster, system, workload, recorder } = this.#options;
     const isReadOnly = readOnlyOperations(plan, workload);
+    const { noteLoad } = disksOf(cluster);
     const activity = new Activity({
       ...{ plan, clock: cluster.clock, links: cluster.links, errors: clientRulesOf(system).errors },
       leaders: () => this.#nemesis.leaders(),
@@ -284,7 +286,7 @@ class Phases implements RunPhases {
     recorder.listen((event) => {
       if (this.#phase === 'set-up' && event.process !== 'nemesis') activity.controlEvent(event);
       else activity.event(event);
-      if (event.type === 'invoke' && this.#phase === 'safety') cluster.noteLoad?.();
+      if (event.type === 'invoke' && this.#phase === 'safety') noteLoad?.();
     });
     return activity;
   }

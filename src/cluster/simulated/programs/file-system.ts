@@ -9,7 +9,7 @@
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
 import { type NodeId, orUndefined, type ServiceNodes } from '../../../core/index.ts';
-import type { DiskRule } from '../../cluster.ts';
+import type { DiskRule } from '../../capabilities.ts';
 import { type Device, type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock, type Range } from '../../disk-model/index.ts';
 import { SimulatedDisk } from '../disk.ts';
 import { DiskFile } from '../disk-file.ts';

@@ -102,7 +102,13 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     const network = this.#network;
     const router = this.#router;
     return {
-      ...this.sharedCalls(),
+      ...this.sharedCalls({
+        kill: (node, done) => this.#strike([node], done, () => done()),
+        powerCut: (victims, done) =>
+          this.#strike(victims, done, () =>
+            done(undefined, Object.fromEntries(victims.map((node) => [node, this.at(node).disk.cutPower()]))),
+          ),
+      }),
       runState: this.#state,
       ...(router && { endMessages: () => router.finish() }),
       warnings: () =>
@@ -119,11 +125,6 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
         const { ports, state } = this.at(node);
         return ports === undefined || state === 'down' ? undefined : addressOf(ports.client);
       },
-      kill: (node, done) => this.#strike([node], done, () => done()),
-      powerCut: (victims, done) =>
-        this.#strike(victims, done, () =>
-          done(undefined, Object.fromEntries(victims.map((node) => [node, this.at(node).disk.cutPower()]))),
-        ),
       connect: (thread, node) => router?.connect(thread, node) ?? this.#ownProcess().connect(node, this.#clientAliasOf(thread, node)),
       address: (thread, node, done) => process.nextTick(() => done(undefined, addressOf(this.#clientAliasOf(thread, node)))),
       ask: (node, probe, done, timeoutMs) => this.#ask(node, probe, done, timeoutMs),
