@@ -11,6 +11,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/core': [],
   'src/network': ['src/runtime', 'src/core'],
   'src/cluster': ['src/network', 'src/runtime', 'src/core'],
+  'src/cluster/attached': ['src/core'],
   'src/cluster/disk-model': ['src/core'],
   'src/cluster/fuse': ['src/cluster/disk-model', 'src/cluster', 'src/core'],
   'src/cluster/local': ['src/cluster/fuse', 'src/cluster', 'src/network', 'src/runtime', 'src/core'],

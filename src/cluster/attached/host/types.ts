@@ -1,0 +1,70 @@
+/** What the attached cluster knows of a host. */
+
+/** After this long without a heartbeat a host undoes its faults, and after this long without an answer the controller gives it up. */
+export const LEASE_MS = 5000;
+
+export interface HostSettings {
+  /** For messages, like "the host of n1". */
+  readonly label: string;
+  /** Runs its further arguments on the host and passes stdin on, like `['ssh', 'db1', 'sudo']`. Messages show only its first word. */
+  readonly exec: readonly string[];
+  /** Where `exec` is started. */
+  readonly cwd: string;
+  /** What the mark must say. */
+  readonly name: string;
+  /** A shell command on the host that prints the mark. Default: the content of /etc/faultline-target. */
+  readonly identity?: string;
+  readonly runId: string;
+  /** Gets the pid of the local `exec` process, which leads its own process group. */
+  readonly started?: (pid: number) => void;
+  /** Called at most once, between opening and `close`: the connection ended, the host was silent for a lease, or its lease expired. */
+  lost(error: Error): void;
+}
+
+/** Shell commands that run on the host. */
+export interface NodeCommands {
+  readonly node: string;
+  /** Prints one pid, or nothing or 0 if the node is down. */
+  readonly pid: string;
+  readonly kill?: string;
+  /** Must return when the node is started. As an undo, it may also run while the node is up. */
+  readonly start?: string;
+}
+
+export interface Cut {
+  /** Letters, digits and underscores. */
+  readonly counter: string;
+  /** IPv4 and IPv6 addresses. */
+  readonly from: readonly string[];
+}
+
+/**
+ * Several nodes may share a host. The faults of one node take place in the order of their calls, and so do the calls for cuts and counters.
+ * Nothing else waits for another call. Each call is bounded in time, and rejects with a `FaultlineError`.
+ */
+export interface Host {
+  /** Why partitions are impossible, as a sentence with the remedy. */
+  readonly nftProblem: string | undefined;
+  /** The host's IPv4 and IPv6 addresses, without loopback. */
+  readonly addresses: readonly string[];
+  /** Atomically replaces our rules by ones that drop incoming packets from these addresses. Every cut that matches a packet counts it. */
+  setCuts(cuts: readonly Cut[]): Promise<void>;
+  /** The packets of each counter that any call of `setCuts` has named. */
+  readCounters(): Promise<Readonly<Record<string, number>>>;
+  /** "pid:starttime" of the node's process, or undefined if the node is down. */
+  processOf(commands: NodeCommands): Promise<string | undefined>;
+  /** Resolves when every thread of the process and its descendants is stopped. Otherwise it resumes them, and rejects. */
+  pause(commands: NodeCommands): Promise<void>;
+  resume(commands: NodeCommands): Promise<void>;
+  /** Runs `kill`, or sends SIGKILL to the process and its descendants. Resolves when the process is gone. It also ends a pause. */
+  kill(commands: NodeCommands): Promise<void>;
+  /** Runs `start`, if there is one. Unless that fails, the kill needs no undo any more. */
+  start(commands: NodeCommands): Promise<void>;
+  /** Lines are cut after 4000 bytes. `ended` gets a text like "exit code 1", and is not called if the host is closed or lost first. */
+  followLogs(node: string, command: string, line: (text: string) => void, ended: (how: string) => void): void;
+  /**
+   * Undoes everything, removes our table and files, and frees the lock. Rejects if something could not be undone. After `lost` it resolves
+   * at once, because only the host's watchdog can act then.
+   */
+  close(): Promise<void>;
+}
