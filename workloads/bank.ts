@@ -1,4 +1,5 @@
 import { isJsonObject, type Json, type OperationContext, type Workload } from '../src/core/index.ts';
+import { renameInFields, renameNames } from './rename-keys.ts';
 
 const accounts: readonly string[] = ['a0', 'a1', 'a2', 'a3', 'a4'];
 const AMOUNT_MAX = 9;
@@ -16,12 +17,13 @@ export const bank: Workload = {
   },
   checkers: ['bank', 'statistics', 'performance'],
   operations: {
-    transfer: { weight: 60, keyless: true, value: transfer, keys: () => accounts },
+    transfer: { weight: 60, keyless: true, value: transfer, keys: () => accounts, renameKeys: renameInFields(['from', 'to'], renameNames) },
     read: {
       weight: 40,
       keyless: true,
       readOnly: true,
       value: () => accounts,
+      renameKeys: renameNames,
       observed: (_, balances) => (isJsonObject(balances) ? Object.values(balances).filter((balance) => balance !== 0) : []),
     },
   },

@@ -14,6 +14,7 @@ import {
   type Workload,
 } from '../src/core/index.ts';
 import { SETTLE_MS } from './eventual.ts';
+import { renameInSteps, renameNames } from './rename-keys.ts';
 
 /** What a client remembers: the offset of its next poll for each of its keys, and the offsets that it has yet to commit. */
 type Consumer = { readonly positions: JsonObject; readonly uncommitted: JsonObject };
@@ -42,6 +43,7 @@ export const kafka: Workload = {
       answers: true,
       value: (context) => [['send', logOf(context), context.serial]],
       keys: (value) => [String(stepOf(value)[1])],
+      renameKeys: renameInSteps,
       observed: () => [],
     },
     poll: {
@@ -49,6 +51,7 @@ export const kafka: Workload = {
       keyless: true,
       readOnly: true,
       value: ({ memory }) => [['poll', consumerOf(memory).positions]],
+      renameKeys: renameInSteps,
       observed: (_, answer) => Object.values(lastOffsets(answer)),
       again(value, answer) {
         // A server may limit the messages of all keys together, so only an empty answer shows that a log has ended.
@@ -58,8 +61,8 @@ export const kafka: Workload = {
         return Object.keys(further).length === 0 ? undefined : [['poll', { ...positions, ...further }]];
       },
     },
-    'commit-offsets': { weight: 25, keyless: true, value: ({ memory }) => consumerOf(memory).uncommitted },
-    'list-committed-offsets': { weight: 5, keyless: true, readOnly: true, value: keysToList, observed: () => [] },
+    'commit-offsets': { weight: 25, keyless: true, value: ({ memory }) => consumerOf(memory).uncommitted, renameKeys: renameNames },
+    'list-committed-offsets': { weight: 5, keyless: true, readOnly: true, value: keysToList, renameKeys: renameNames, observed: () => [] },
   },
   next(context) {
     const { positions, uncommitted } = consumerOf(context.memory);

@@ -3,6 +3,7 @@
  * and its answer is the same list with the values that were read. No value is written twice to a key, so each read names its writers.
  */
 import type { Json, OperationContext, OperationKind, Workload } from '../src/core/index.ts';
+import { renameInSteps } from './rename-keys.ts';
 
 type Step = readonly [f: 'r' | 'append' | 'w', key: string, value: Json];
 
@@ -70,6 +71,7 @@ function transactionOf(access: (context: OperationContext, key: string, value: s
       return steps;
     },
     keys: (value) => stepsOf(value).map(([, key]) => key),
+    renameKeys: renameInSteps,
     onlyReads: (value) => stepsOf(value).every(([f]) => f === 'r'),
   };
 }

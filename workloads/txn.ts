@@ -1,4 +1,5 @@
 import type { Json, OperationContext, Workload } from '../src/core/index.ts';
+import { renameInSteps } from './rename-keys.ts';
 
 export const txn: Workload = {
   name: 'txn',
@@ -15,7 +16,7 @@ export const txn: Workload = {
   model: 'multi-register',
   checkers: ['linearizability', 'statistics', 'performance'],
   operations: {
-    txn: { weight: 70, answers: true, value: transaction, leaves: (_, answer) => answer, keys: keysOf },
+    txn: { weight: 70, answers: true, value: transaction, leaves: (_, answer) => answer, keys: keysOf, renameKeys: renameInSteps },
     read: { weight: 30, readOnly: true },
   },
   operationsPerRotation: 30,

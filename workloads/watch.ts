@@ -3,6 +3,7 @@
  * can be checked by itself. docs/reference/eventual.md describes the operations.
  */
 import { type Draw, isJsonObject, type Json, type Plan, type WatchRequest, type Workload } from '../src/core/index.ts';
+import { renameInFields, renameInSteps } from './rename-keys.ts';
 
 /** What a client remembers: the first revision that it has not seen, and whether it has missed changes and needs a snapshot. */
 type Watcher = { readonly from: number; readonly isCompacted?: true };
@@ -46,13 +47,18 @@ function forRun(plan?: Plan): Pick<Workload, 'operations' | 'key' | 'next' | 're
   };
   const recent = (draw: Draw): number => Math.max(1, newest - draw.integer(0, REVISIONS_BACK_MAX));
   const write = { answers: true, observed: () => [] } as const;
+  const readOfAll = {
+    keyless: true,
+    readOnly: true,
+    coversAllKeys: true,
+    renameKeys: renameInFields(['events', 'entries'], renameInSteps),
+  } as const;
   const operations: Workload['operations'] = {
     put: { weight: 45, ...write, value: ({ unique }) => unique },
     delete: { weight: 20, ...write },
     watch: {
       weight: 31,
-      keyless: true,
-      readOnly: true,
+      ...readOfAll,
       value({ client, memory, draw }): WatchRequest {
         const { from } = watcherOf(memory);
         if (client < steadyCount || draw.unit() >= REOPEN_SHARE) return { from };
@@ -68,8 +74,8 @@ function forRun(plan?: Plan): Pick<Workload, 'operations' | 'key' | 'next' | 're
         return idle > (from > Math.max(newest, seen) ? 0 : IDLE_ANSWERS_MAX) ? undefined : { from, idle };
       },
     },
-    list: { weight: 2, keyless: true, readOnly: true, observed: () => [] },
-    compact: { weight: 2, keyless: true, value: ({ draw }) => draw.item([Math.max(1, newest), recent(draw)]) },
+    list: { weight: 2, ...readOfAll, observed: () => [] },
+    compact: { weight: 2, keyless: true, coversAllKeys: true, value: ({ draw }) => draw.item([Math.max(1, newest), recent(draw)]) },
   };
   const own = Object.fromEntries(Object.entries(operations).map(([f, { weight }]) => [f, weight]));
   const mix = plan === undefined || Object.keys(plan.workload.mix).length === 0 ? own : plan.workload.mix;

@@ -59,6 +59,8 @@ export interface Cluster {
   readonly commandFor?: ClientContext['commandFor'];
   /** The host of each node's ports. Only for real processes. */
   readonly hosts?: Readonly<Record<NodeId, string>>;
+  /** Only for an attached cluster: see `ClientContext`. */
+  readonly keyPrefix?: string;
   /** Makes a thread's client, in a world that must know which thread opens a connection. */
   client?(thread: ThreadId, context: ClientContext, make: (context: ClientContext) => Client): Client;
   /**

@@ -278,6 +278,13 @@ export interface SystemCatalog {
   readonly onlyWorkloads?: readonly string[];
   /** The operations that `client` supports: `['read', 'write']`. Others are left out of a workload's `mix`. Never send a `cas` as a plain write. */
   readonly operations?: readonly string[];
+  /**
+   * For `--attach`: the operations that name no key, and that `client` itself limits to the data of `context.keyPrefix`: `['watch', 'list']`.
+   * Any other such operation needs a `reset` in the attach file.
+   */
+  readonly scopedOperations?: readonly string[];
+  /** For `--attach`: what `client` changes besides the keys of its operations, in a few words. The attach file then needs a `reset`. */
+  readonly sharedData?: string;
   /** Checkers in addition to the workload's: names of Faultline's checkers, or your own checkers. */
   readonly checkers: readonly (string | Checker)[];
   /** A sentence to be shown with a finding, such as that the system's documentation allows less or more. */

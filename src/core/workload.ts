@@ -59,6 +59,16 @@ export interface OperationKind {
   leaves?(value: Json, answer: Json): Json;
   /** The keys that the operation touches with this argument, besides its own key. They are read at the end too. */
   keys?(value: Json): readonly string[];
+  /**
+   * Returns the argument or the answer with `rename` applied to each key in it. With `--attach`, this adds the run's prefix to an argument,
+   * and takes it off an answer. An operation that has `keys` or is `keyless` needs it there.
+   */
+  renameKeys?(data: Json, rename: RenameKey): Json;
+  /**
+   * The operation concerns keys that it does not name, like a listing or a compaction. With `--attach`, a read-only one must be among the
+   * system's `scopedOperations`, and any other is never sent.
+   */
+  readonly coversAllKeys?: true;
   /** Whether the operation changes nothing with this argument. It is then treated like a `readOnly` one. Needs `answers`. */
   onlyReads?(value: Json): boolean;
   /**
@@ -69,6 +79,8 @@ export interface OperationKind {
   /** For a final read that succeeded: the argument with which it is sent again, as to drain a queue. Undefined if it is done. */
   again?(value: Json, answer: Json): Json | undefined;
 }
+
+export type RenameKey = (key: string) => string;
 
 /** The operations that clients send, and the checkers that check them. */
 export interface Workload {

@@ -9,6 +9,7 @@ export { writeBundle } from './bundle/write-bundle.ts';
 export { AssertionCheck } from './checks/assertion-check.ts';
 export { builtInChecks } from './checks/built-in-checks.ts';
 export { openCheckers, withRules } from './checks/open-checkers.ts';
+export { whyNotOwnKeys } from './clients/own-keys.ts';
 export type { TriedStep } from './doctor/tried-step.ts';
 export { trySimulation } from './doctor/try-simulation.ts';
 export { trySystem } from './doctor/try-system.ts';

@@ -250,6 +250,8 @@ export const fieldGroups: Table = {
     otherWorkloads: nameList,
     onlyWorkloads: nameList,
     operations: nameList,
+    scopedOperations: nameList,
+    sharedData: { schema: aString },
     checkers: { schema: is.checkers, default: [] },
     noteOn: returning(z.optional(aString), undefined),
     faults: {

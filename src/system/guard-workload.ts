@@ -19,6 +19,7 @@ export function guardWorkload(workload: Workload, from: string, failed: (error: 
       value: hook(`operations.${f}.value`, kind.value, null, aJsonValue),
       leaves: hook(`operations.${f}.leaves`, kind.leaves, null, aJsonValue),
       keys: hook(`operations.${f}.keys`, kind.keys, [], listOf('a list of strings', isText)),
+      renameKeys: hook(`operations.${f}.renameKeys`, kind.renameKeys, null, aJsonValue),
       onlyReads: hook(`operations.${f}.onlyReads`, kind.onlyReads, false, trueOrFalse),
       observed: hook(
         `operations.${f}.observed`,

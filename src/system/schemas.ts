@@ -148,8 +148,8 @@ const operation = shape(
   'an operation',
   { weight: notNegative },
   {
-    ...each(onlyTrue, 'readOnly', 'answers', 'keyless'),
-    ...each(aFunction, 'value', 'leaves', 'keys', 'onlyReads', 'observed', 'again'),
+    ...each(onlyTrue, 'readOnly', 'answers', 'keyless', 'coversAllKeys'),
+    ...each(aFunction, 'value', 'leaves', 'keys', 'renameKeys', 'onlyReads', 'observed', 'again'),
     service: aName,
   },
 );

@@ -30,6 +30,7 @@ import {
 import { ClientRoutes } from './client-routes.ts';
 import { KeyPool } from './key-pool.ts';
 import { type LoadSource, openLoad, probeWrite } from './load-source.ts';
+import { ownKeysWrapper } from './own-keys.ts';
 import type { ReadBack } from './read-back.ts';
 import type { Recorder } from './recorder.ts';
 import { type ClientRole, givesUpAfter, roleOf } from './roles.ts';
@@ -57,7 +58,7 @@ interface ThreadsOptions {
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
 export function openThreads({ plan, cluster, system, workload, recorder, note, ...more }: ThreadsOptions): ClientThread[] {
   const { warn, hide, recordCall, loadGate, readBack, firstProcess = 0 } = more;
-  const { clock } = cluster;
+  const { clock, keyPrefix } = cluster;
   const { config } = plan.system;
   const nodes = nodesForClients(plan.system);
   const nodesByService = new Map(servicesOf(plan.system).map((service) => [service.name, service.nodes]));
@@ -66,6 +67,8 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
   const keyPool = new KeyPool();
   const { keyCount, changesPerKey } = plan.workload;
   const sharedKeys = changesPerKey === undefined ? undefined : new SharedKeys(ofRun, keyCount, changesPerKey);
+  const { operations } = ofRun;
+  const withOwnKeys = keyPrefix === undefined ? undefined : ownKeysWrapper({ keyPrefix, clock, system, workload, operations });
   return Array.from({ length: plan.load.concurrency }, (_, thread) => {
     const name = `c${thread}`;
     const context: ClientContext = {
@@ -78,9 +81,10 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       connect: (node) => cluster.connect(name, node),
       renewTimeout: () => opened.renewTimeout(),
       ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
-      ...defined({ warn, hide, recordCall }),
+      ...defined({ warn, hide, recordCall, keyPrefix }),
       ...defined({ directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
     };
+    const client = cluster.client?.(name, context, (own) => openClient(system, own)) ?? openClient(system, context);
     const opened: ClientThread = new ClientThread({
       thread,
       firstProcess,
@@ -88,7 +92,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       nodes,
       nodesOf: ({ f }) => nodesByService.get(ofRun.operations[f]?.service ?? '') ?? nodes,
       clock,
-      client: cluster.client?.(name, context, (own) => openClient(system, own)) ?? openClient(system, context),
+      client: withOwnKeys?.(client) ?? client,
       recorder,
       workload: ofRun,
       workloadPlan: plan.workload,

@@ -193,7 +193,7 @@ export function probeWrite(options: ProbeOptions): Operation | undefined {
 }
 
 /** Draws for one operation of a client. They do not depend on other operations. */
-function operationDraw(seed: number, client: number, ordinal: number): Draw {
+export function operationDraw(seed: number, client: number, ordinal: number): Draw {
   const draws = new DrawSequence(seed, 'operation', client, ordinal);
   let count = 0;
   const unit = (): number => {
