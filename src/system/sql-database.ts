@@ -13,9 +13,11 @@ import {
   isOperationError,
   type Json,
   type JsonObject,
+  messageOf,
   type NodeId,
   type Operation,
   operationErrors,
+  type RunningCluster,
   type System,
   type Transaction,
   type TransactionStep,
@@ -24,7 +26,7 @@ import {
 import { asyncClient } from './http-client.ts';
 import { error, ok } from './results.ts';
 import { sameStatus } from './same-status.ts';
-import { type IsolationLevel, isolationLevels, type SqlDialect, sqlDialects } from './sql-dialects.ts';
+import { hasUsualTable, type IsolationLevel, isolationLevels, type SqlDialect, sqlDialects, withOwnTable } from './sql-dialects.ts';
 import { isPlainObject, missingFunctions, shown } from './values.ts';
 
 export interface SqlDatabaseOptions<Connection> {
@@ -59,7 +61,13 @@ export type SqlDatabase = Required<
     | 'defaultWorkload'
     | 'otherWorkloads'
   >
->;
+> & {
+  /** Absent if the dialect's table is not named `faultline`. It then has `sharedData`. */
+  prepare?(cluster: RunningCluster): unknown;
+  readonly sharedData?: string;
+};
+
+const TABLE_POLL_MS = 50;
 
 /** Without a pause between its statements, a transaction on loopback is so short that it rarely overlaps another one. */
 const defaultSettings = { isolation: 'serializable', statementPauseMs: 5 } as const;
@@ -83,14 +91,31 @@ export function sqlDatabase<Connection>(options: SqlDatabaseOptions<Connection>)
     }
   }
 
+  /** Any node may be the primary. A replica's `status` works only when the table has reached it. */
+  async function prepare({ nodes, host, hosts, ports, signal, keyPrefix }: RunningCluster): Promise<void> {
+    const { create, readAll } = withOwnTable(dialect, keyPrefix);
+    const failureAt = (node: NodeId, statement: string): Promise<string | undefined> =>
+      ask({ host: hosts[node] ?? host, port: ports(node).client }, node, statement, signal).then(() => undefined, messageOf);
+    const failures: string[] = [];
+    for (const node of nodes) {
+      const failure = await failureAt(node, create);
+      if (failure === undefined) break;
+      failures.push(`${node}: ${failure}`);
+    }
+    if (failures.length === nodes.length) throw new Error(`no node has created the run's table (${failures.join('; ')})`);
+    for (const node of nodes) while ((await failureAt(node, readAll)) !== undefined) await delay(TABLE_POLL_MS, undefined, { signal });
+  }
+
   return {
+    ...(hasUsualTable(dialect) ? { prepare } : { sharedData: 'the table of its dialect, which is not named faultline' }),
     config: defaultSettings,
     consistency(settings) {
       const { isolation } = readSettings(settings);
       return dialect.promises?.[isolation] ?? isolation;
     },
-    client: asyncClient<Connection>(({ config }) => {
+    client: asyncClient<Connection>(({ config, keyPrefix }) => {
       const settings = readSettings(config);
+      const ofRun = withOwnTable(dialect, keyPrefix);
       return {
         open: (address, node) => open(address, node),
         close,
@@ -101,7 +126,7 @@ export function sqlDatabase<Connection>(options: SqlDatabaseOptions<Connection>)
           if (transaction === undefined)
             throw new Error(`expected an operation of list-append, rw-register or bank, got a ${operation.f} of another workload`);
           const query: Query = (statement, ...parameters) => options.query(connection, statement, parameters);
-          return runTransaction(transaction, { query, dialect, errors: options.errors, ...settings });
+          return runTransaction(transaction, { query, dialect: ofRun, errors: options.errors, ...settings });
         },
       };
     }),
@@ -112,8 +137,8 @@ export function sqlDatabase<Connection>(options: SqlDatabaseOptions<Connection>)
       await ask({ host, port: ports.client }, node, 'select 1', signal);
       return true;
     },
-    async status({ node, host, ports, signal }) {
-      const rows = rowsOf(await ask({ host, port: ports.client }, node, dialect.readAll, signal));
+    async status({ node, host, ports, signal, keyPrefix }) {
+      const rows = rowsOf(await ask({ host, port: ports.client }, node, withOwnTable(dialect, keyPrefix).readAll, signal));
       return { rows: rows.length, data: createHash('sha256').update(JSON.stringify(rows)).digest('hex').slice(0, 16) };
     },
     converged: sameStatus('data'),

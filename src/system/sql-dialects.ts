@@ -42,3 +42,18 @@ export const sqlDialects: { readonly postgresql: SqlDialect; readonly mysql: Sql
     readAll,
   },
 };
+
+const TABLE = /\bfaultline\b/g;
+const statementNames = ['create', 'read', 'write', 'append', 'readAll'] as const;
+
+/** Whether each statement calls its table `faultline`, so that an attached run can have a table of its own. */
+export function hasUsualTable(dialect: SqlDialect): boolean {
+  return statementNames.every((name) => dialect[name].search(TABLE) >= 0);
+}
+
+/** The same statements for the table of an attached run. */
+export function withOwnTable(dialect: SqlDialect, keyPrefix: string | undefined): SqlDialect {
+  if (keyPrefix === undefined || !hasUsualTable(dialect)) return dialect;
+  const renamed = statementNames.map((name) => [name, dialect[name].replace(TABLE, `${keyPrefix}faultline`)]);
+  return { ...dialect, begin: (level) => dialect.begin(level), ...Object.fromEntries(renamed) };
+}

@@ -2,7 +2,7 @@
  * Changes of etcd's members. A removed member exits, and its id is barred for good. So a node can only return empty, as a new member:
  * it joins as a learner, and is promoted when it has caught up.
  */
-import type { ControlledCluster, Json, JsonObject, NodeId, NodeLaunch, ServiceFault } from '../../../src/core/index.ts';
+import type { ControlledCluster, Json, JsonObject, NodeId, NodeLaunch, RunningCluster, ServiceFault } from '../../../src/core/index.ts';
 import { askQuorum, type Endpoint, post, refusedIf, unavailable } from './gateway.ts';
 
 /** `name` is absent until the member has started. */
@@ -57,6 +57,8 @@ async function addAndRemoveLearner(node: Endpoint): Promise<Json> {
 }
 
 async function removeVoter(cluster: ControlledCluster): Promise<Json> {
+  // A removed member could never return.
+  if (cluster.keyPrefix !== undefined) throw new Error('member-replacement must empty a node, which is impossible with --attach');
   const [target = ''] = cluster.targets;
   const leader = leaderOf(cluster);
   // A linearizable read would keep the change from a partitioned leader.
@@ -109,7 +111,7 @@ function leaderOf(cluster: ControlledCluster): Endpoint {
   return endpointOf(cluster, leader);
 }
 
-function endpointOf(cluster: ControlledCluster, node: NodeId): Endpoint {
+export function endpointOf(cluster: RunningCluster, node: NodeId): Endpoint {
   return { host: cluster.hosts[node] ?? cluster.host, ports: cluster.ports(node), signal: cluster.signal };
 }
 

@@ -20,10 +20,6 @@ const WRITER_COUNT = 128;
 /** A leader that answers nothing for so long has lost its quorum, or is paused. */
 const SILENCE_MAX_MS = 5000;
 
-const fillerKey = Buffer.from('faultline-filler');
-/** An uncompressed gRPC message: its length, and a `DeleteRangeRequest` with the key as field 1. */
-const fillerRequest = Buffer.from([0, 0, 0, 0, fillerKey.length + 2, 0x0a, fillerKey.length, ...fillerKey]);
-
 export const snapshot: ServiceFault = {
   description: 'fills the Raft log with entries that change nothing, until a node that is behind needs a snapshot',
   purpose: 'snapshot',
@@ -66,7 +62,8 @@ async function waitForLogRelease(probed: ProbedNode): Promise<void> {
 }
 
 /** Uses gRPC, because the JSON gateway needs several times as much CPU time. */
-async function writeFiller({ host, ports, signal }: ProbedNode, entries: number): Promise<void> {
+async function writeFiller({ host, ports, signal, keyPrefix = '' }: ProbedNode, entries: number): Promise<void> {
+  const request = deleteRequest(`${keyPrefix}faultline-filler`);
   const session = connect(`http://${host}:${ports.client}`);
   // Each open request reports the error.
   session.on('error', () => {});
@@ -76,7 +73,7 @@ async function writeFiller({ host, ports, signal }: ProbedNode, entries: number)
     while (left > 0) {
       signal.throwIfAborted();
       left -= 1;
-      await deleteFillerKey(session);
+      await sendDelete(session, request);
     }
   };
   try {
@@ -88,7 +85,13 @@ async function writeFiller({ host, ports, signal }: ProbedNode, entries: number)
   }
 }
 
-function deleteFillerKey(session: ClientHttp2Session): Promise<void> {
+/** An uncompressed gRPC message: its length, and a `DeleteRangeRequest` with the key as field 1. */
+function deleteRequest(key: string): Buffer {
+  const bytes = Buffer.from(key);
+  return Buffer.from([0, 0, 0, 0, bytes.length + 2, 0x0a, bytes.length, ...bytes]);
+}
+
+function sendDelete(session: ClientHttp2Session, request: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     const stream = session.request({ ':method': 'POST', ':path': '/etcdserverpb.KV/DeleteRange', 'content-type': 'application/grpc' });
     const headers: Record<string, unknown> = {};
@@ -99,6 +102,6 @@ function deleteFillerKey(session: ClientHttp2Session): Promise<void> {
       if (headers['grpc-status'] === '0') resolve();
       else reject(new Error(String(headers['grpc-message'] ?? 'no answer came')));
     });
-    stream.resume().end(fillerRequest);
+    stream.resume().end(request);
   });
 }

@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { isJsonObject, type Json, type NodeId, type System } from '../../../src/core/index.ts';
+import { isJsonObject, type Json, type NodeId, type RunningCluster, type System } from '../../../src/core/index.ts';
 import { defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
 import { type ProbedNode, post, readVariables, refusedIf } from './gateway.ts';
-import { joinFlags, memberChange, memberReplacement, readVoters } from './members.ts';
+import { endpointOf, joinFlags, memberChange, memberReplacement, readVoters } from './members.ts';
 import { plans } from './plans.ts';
 import { snapshot } from './snapshot.ts';
+import { rangeOf } from './values.ts';
 import { readWal } from './wal.ts';
 import { watchClient } from './watch.ts';
 import { lease } from './workloads.ts';
@@ -59,10 +60,10 @@ export const etcd: System = defineSystem({
       listens: { client: ports.client, peer: ports.peer },
     };
   },
+  prepare,
   ready: '/version',
   status: readState,
-  converged: (bodies) =>
-    new Set([...bodies.values()].map((body) => isJsonObject(body) && `${body['revision']} ${body['hash']}`)).size === 1,
+  converged: (bodies) => new Set([...bodies.values()].map(describeData)).size === 1,
   readStatus(body) {
     if (!isJsonObject(body)) return undefined;
     const leads = body['raftState'] === 'StateLeader';
@@ -82,6 +83,7 @@ export const etcd: System = defineSystem({
   timing: ({ heartbeatMs, electionMs }) => ({ roundMs: heartbeatMs, failoverMs: [electionMs, 2 * electionMs] }),
   consistency: ({ serializableReads }) => (serializableReads ? 'serializable' : 'strict-serializable'),
   otherWorkloads: ['register', 'set', 'lock'],
+  scopedOperations: ['watch', 'list'],
   faults: {
     defragmentation: {
       description: 'rewrites the database of a node, which serves nobody meanwhile',
@@ -102,6 +104,14 @@ export const etcd: System = defineSystem({
   transport: 'http',
 });
 
+/** The run's keys have no history yet. A watch that began at revision 1 would make etcd search all of the others' history. */
+async function prepare(cluster: RunningCluster): Promise<void> {
+  const { header } = await post(endpointOf(cluster, cluster.nodes[0] ?? ''), '/v3/maintenance/status');
+  if (isJsonObject(header)) cluster.state['firstRevision'] = Number(header['revision']);
+  // Other users of the cluster may compact it at any time.
+  noteCompaction(cluster);
+}
+
 /** The first keys in their order, from the node's own copy. A zero byte as both ends means all keys. */
 const firstKeys = { key: 'AA==', range_end: 'AA==', limit: 1000, serializable: true };
 
@@ -115,15 +125,24 @@ async function readState(node: ProbedNode): Promise<Json> {
   if (String(cmdline).includes('auto-compaction')) noteCompaction(node);
   if (!isJsonObject(raft)) throw new Error('/debug/vars has no raft.status');
   const { raftState = '', term = 0, commit = 0 } = raft;
-  const { header, kvs = [] } = await post(node, '/v3/kv/range', firstKeys);
-  const { hash = 0 } = await post(node, '/v3/maintenance/hash');
+  const { keyPrefix } = node;
+  const { header, kvs = [], count = 0 } = await post(node, '/v3/kv/range', { ...firstKeys, ...(keyPrefix && rangeOf(keyPrefix)) });
   const { revision = '0' } = isJsonObject(header) ? header : {};
   const keysHash = createHash('sha256').update(JSON.stringify(kvs)).digest('hex').slice(0, 16);
+  // The members of an attached cluster have other names than its nodes, and most of its database is not the run's.
+  if (keyPrefix !== undefined) return { raftState, term, commit, revision, keysHash, ownKeyCount: Number(count) };
+  const { hash = 0 } = await post(node, '/v3/maintenance/hash');
   return { raftState, term, commit, revision, hash, keysHash, voters: await readVoters(node) };
 }
 
+/** Equal for nodes with the same data. The revision of an attached cluster never rests while others write to it. */
+function describeData(body: Json): string | undefined {
+  if (!isJsonObject(body)) return undefined;
+  return 'ownKeyCount' in body ? `${body['ownKeyCount']} ${body['keysHash']}` : `${body['revision']} ${body['hash']}`;
+}
+
 /** Tells watchers that revisions may now be compacted although no client has asked for it. */
-function noteCompaction({ state = {} }: ProbedNode): void {
+function noteCompaction({ state = {} }: Pick<ProbedNode, 'state'>): void {
   state['compactsItself'] = true;
 }
 

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import type { Address, AttemptResult, Json, JsonObject, Operation, System } from '../../../src/core/index.ts';
 import { asyncClient, error, ok, Watcher, type WatchItem } from '../../../src/system/index.ts';
-import { decode, encode, encodeJson } from './values.ts';
+import { decode, encode, encodeJson, rangeOf } from './values.ts';
 
 type Stored = { readonly key: string; readonly value?: string; readonly mod_revision: string };
 
@@ -20,18 +20,20 @@ interface Body {
   readonly canceled?: true;
 }
 
-type Target = Address & { readonly agent: Agent };
+type Target = Address & {
+  readonly agent: Agent;
+  /** The keys of the workload. */
+  readonly keys: JsonObject;
+};
 
-/** All keys that begin with "k". */
-const keys = { key: encode('k'), range_end: encode('l') };
-
-export const watchClient: System['client'] = asyncClient(({ state = {} }) => ({
+export const watchClient: System['client'] = asyncClient(({ state = {}, keyPrefix = '' }) => ({
   async open(address) {
-    const target = { ...address, agent: new Agent({ keepAlive: true }) };
+    const target = { ...address, agent: new Agent({ keepAlive: true }), keys: rangeOf(`${keyPrefix}k`) };
     // A failure here is definite, while a write on a connection that was never made would have an unknown outcome.
     await json(await post(target, 'maintenance/status', {}));
     const watcher = new Watcher(async (from, emit, signal) => {
-      const response = await post(target, 'watch', { create_request: { ...keys, start_revision: from } }, signal);
+      const start = Math.max(from, Number(state['firstRevision'] ?? from));
+      const response = await post(target, 'watch', { create_request: { ...target.keys, start_revision: start } }, signal);
       const lines = createInterface({ input: response });
       lines.on('line', (line) => itemsIn(line, state['compactsItself'] === true).forEach(emit));
       lines.on('error', emit);
@@ -49,7 +51,7 @@ async function attempt(target: Target, { f, key = '', value }: Operation): Promi
     delete: ['kv/deleterange', { key: encode(key) }],
     compact: ['kv/compaction', { revision: value }],
   };
-  const [path, sent] = requests[f] ?? ['kv/range', keys];
+  const [path, sent] = requests[f] ?? ['kv/range', target.keys];
   const body = (await json(await post(target, path, sent))) as Body;
   if (f === 'compact' && body.message?.includes('has been compacted')) return ok();
   if (body.header === undefined) return error('internal');

@@ -48,6 +48,7 @@ export const mongodb: System = defineSystem({
   tolerates: (kind) => !['bit-rot', 'truncated-file', 'disk-loss'].includes(kind),
   timing: ({ heartbeatMs, electionMs }) => ({ roundMs: heartbeatMs, failoverMs: [electionMs, 2 * electionMs] }),
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'txn', 'transfer'],
+  sharedData: 'one collection for all runs, in a replica set that Faultline has formed',
   defaultWorkload: 'register',
   otherWorkloads: ['kv', 'set', 'list-append'],
   faults: { checkpoint, 'member-removal': memberRemoval, 'member-replacement': memberReplacement },

@@ -78,6 +78,7 @@ export const nats: System = defineSystem({
   },
   // A purged stream has no snapshots, so `list` is missing.
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'watch', 'compact'],
+  sharedData: 'one bucket for all runs, which it creates and configures',
   client: (context) => clientFor(context.workload)(context),
   transport: 'stream',
 });

@@ -106,6 +106,7 @@ export const ovsdb: System = defineSystem({
   whoServes: majority,
   tolerates: (kind) => kind !== 'bit-rot',
   timing: ({ electionMs }) => ({ roundMs: Math.ceil(electionMs / 3), failoverMs: [electionMs, 2 * electionMs + 1000] }),
+  sharedData: 'one row that each read replaces',
   otherWorkloads: ['register', 'set'],
   faults: {
     'log-compaction': {

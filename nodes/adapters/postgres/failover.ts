@@ -18,6 +18,7 @@ export const failover: ServiceFault = {
 
 async function failOverAlone(cluster: ControlledCluster): Promise<Json> {
   const { state, targets } = cluster;
+  if (cluster.keyPrefix !== undefined) throw new Error('failover must rebuild the old primary, which is impossible with --attach');
   if (state['isFailingOver'] === true) throw refusal('another failover is in progress');
   if (!targets.includes(primaryOf(cluster))) throw refusal(`the primary is ${primaryOf(cluster)}, not ${targets.join(' or ')}`);
   if (cluster.nodes.length === 1) throw refusal('there is no standby');

@@ -1,16 +1,11 @@
-import { badInput, isJsonObject, type Json, type System } from '../../../src/core/index.ts';
-import { defineSystem, sameStatus } from '../../../src/system/index.ts';
-import { ask, database, schema } from './client.ts';
+import { badInput, type Client, type ClientContext, isJsonObject, type Json, type System } from '../../../src/core/index.ts';
+import { defineSystem, type ProbeFunction, sameStatus } from '../../../src/system/index.ts';
+import { ask, attachedDatabase, database, schemaOf } from './client.ts';
 import { driver, url } from './driver.ts';
 import { failover } from './failover.ts';
+import { attachedLogin, localLogin } from './login.ts';
 import { plans } from './plans.ts';
 import { defaultConfig, launch, primaryOf, programOf, setUp } from './server.ts';
-
-const status = `
-  select pg_is_in_recovery() as standby,
-    case when not pg_is_in_recovery() then ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end as timeline,
-    (select md5(coalesce(string_agg(key || '=' || value, ',' order by key), ''))
-      from (select key, value from kv union all select k, v from faultline) as rows) as data`;
 
 /**
  * An unmodified PostgreSQL (12 or newer). The first node begins as the primary, and the others are its streaming standbys. PostgreSQL never
@@ -33,12 +28,13 @@ export const postgres: System = defineSystem({
   stopSignal: 'SIGINT',
   setUp,
   launch,
-  ready: async ({ host, ports, signal }) => ask({ host, port: ports.client }, 'select 1', signal),
+  ready: (node) => probe(node, 'select 1'),
   async bootstrap(cluster) {
     const address = { host: cluster.host, port: cluster.ports(primaryOf(cluster)).client };
-    for (const statement of schema) await ask(address, statement, cluster.signal);
+    for (const statement of schemaOf()) await ask(address, statement, cluster.signal);
   },
-  status: ({ host, ports, signal }): Promise<Json> => ask({ host, port: ports.client }, status, signal),
+  prepare: (cluster) => attachedDatabase(cluster.keyPrefix ?? '', cluster.hosts).prepare?.(cluster),
+  status: (node) => probe(node, statusQuery(node.keyPrefix)),
   converged: sameStatus('data'),
   epochName: 'timeline',
   readStatus(body) {
@@ -50,7 +46,28 @@ export const postgres: System = defineSystem({
   faults: { failover },
   defaultFaults: ['partition-isolate', 'kill', 'pause', 'failover', 'power-cut'],
   plans,
-  client: database.client,
+  client: openClient,
+  transport: 'stream',
   url,
   driver,
 });
+
+function statusQuery(keyPrefix = ''): string {
+  return `
+    select pg_is_in_recovery() as standby,
+      case when not pg_is_in_recovery() then ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end as timeline,
+      (select md5(coalesce(string_agg(key || '=' || value, ',' order by key), ''))
+        from (select key, value from ${keyPrefix}kv union all select k, v from ${keyPrefix}faultline) as rows) as data`;
+}
+
+function probe({ host, ports, signal, keyPrefix }: Parameters<ProbeFunction>[0], statement: string): Promise<Json> {
+  return ask({ host, port: ports.client }, statement, signal, keyPrefix === undefined ? localLogin : attachedLogin(host));
+}
+
+function openClient(context: ClientContext): Client {
+  const { keyPrefix, hosts, hide } = context;
+  if (keyPrefix === undefined) return database.client(context);
+  // No message of ours has the password, but the output of a server or of a fault's command may.
+  hide?.(process.env['PGPASSWORD'] ?? '');
+  return attachedDatabase(keyPrefix, hosts).client(context);
+}

@@ -68,8 +68,8 @@ export const redis: System = defineSystem({
       },
     };
   },
-  ready: async ({ host, ports }) => isUsable(await readState({ host, port: ports.client })),
-  status: ({ host, ports }) => readState({ host, port: ports.client }),
+  ready: async ({ host, ports, keyPrefix }) => isUsable(await readState({ host, port: ports.client }, keyPrefix)),
+  status: ({ host, ports, keyPrefix }) => readState({ host, port: ports.client }, keyPrefix),
   converged: sameStatus('data'),
   readStatus(body) {
     if (!isJsonObject(body)) return undefined;
@@ -271,7 +271,7 @@ interface State {
   readonly role: string;
   /** Whether a replica has the data of its primary. */
   readonly inSync: boolean;
-  /** A hash of all keys and values. */
+  /** A hash of all keys and values; in an attached run, of its own. */
   readonly data: string;
 }
 
@@ -285,12 +285,13 @@ async function ask<Answer>(address: Address, question: (connection: Redis) => Pr
   }
 }
 
-function readState(address: Address): Promise<State & Record<string, Json>> {
+function readState(address: Address, keyPrefix: string | undefined): Promise<State & Record<string, Json>> {
   return ask(address, async (connection) => {
     const information = await connection.info('replication');
     const role = /^role:(\w+)/m.exec(information)?.[1] ?? '';
     const inSync = role === 'master' || information.includes('master_link_status:up');
-    const keys = (await connection.keys('*')).sort();
+    // The keys of the workload `kafka` have a word before the prefix.
+    const keys = (await connection.keys(keyPrefix === undefined ? '*' : `*${keyPrefix}*`)).sort();
     const texts = keys.length === 0 ? [] : await connection.mget(keys);
     // MGET returns null for a list, and for the other types, which only an application uses.
     const contents = (key: string): Promise<unknown> => connection.lrange(key, 0, -1).catch(() => connection.type(key));

@@ -64,6 +64,7 @@ export const zookeeper: System = defineSystem({
   tolerates: (kind) => !['bit-rot', 'truncated-file', 'disk-loss'].includes(kind),
   timing: ({ tickMs }) => ({ roundMs: tickMs / 2, failoverMs: [SYNC_LIMIT * tickMs, 2 * SYNC_LIMIT * tickMs] }),
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove'],
+  sharedData: 'the root znode, which it overwrites before each read',
   defaultWorkload: 'register',
   otherWorkloads: ['kv', 'set'],
   faults: { snapshot, 'member-removal': memberRemoval, 'member-replacement': memberReplacement },
