@@ -113,7 +113,7 @@ function carryOut({ driver, keyPrefix }: Session, operation: Operation): Promise
 }
 
 /** Opens a connection for a single statement, and returns its first row. */
-export async function ask(address: Address, statement: string, signal: AbortSignal, login = localLogin): Promise<JsonObject> {
+export async function ask(address: Address, statement: string, signal: AbortSignal, login: ClientConfig = localLogin): Promise<JsonObject> {
   const driver = await connect(address, login, signal);
   try {
     return (await driver.query<JsonObject>(statement)).rows[0] ?? {};
