@@ -1,6 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { applyTransaction, type ClientContext, DrawSequence, type Operation, type Transaction, transactionOf } from '../core/index.ts';
+import {
+  applyTransaction,
+  type ClientContext,
+  DrawSequence,
+  type Operation,
+  type ProbeFunction,
+  type Transaction,
+  transactionOf,
+} from '../core/index.ts';
 import { type SqlDatabaseOptions, sqlDatabase } from './sql-database.ts';
+import { sqlDialects } from './sql-dialects.ts';
 
 const errors = { 40001: 'rolled-back', 25006: 'not-leader' } as const;
 const append: Operation = {
@@ -149,5 +158,35 @@ describe('sqlDatabase', () => {
     [{ dialect: { read: 'select 1' } }, /dialect: expected/],
   ])('refuses %j', (wrong, message) => {
     expect(() => sqlDatabase({ ...options, ...(wrong as object) })).toThrow(message);
+  });
+});
+
+describe('in an attached run', () => {
+  const keyPrefix = 'fl0123456789_';
+  const ports = () => ({ client: 1 });
+  const cluster = { nodes: ['n1', 'n2'], hosts: {}, host: '127.0.0.1', ports, keyPrefix, signal: new AbortController().signal };
+  const driver = { errors, open: async () => ({}), close() {} };
+
+  it.each(['postgresql', 'mysql'] as const)("each statement of %s has only the run's table", async (dialect) => {
+    const sent: string[] = [];
+    const database = sqlDatabase({ ...driver, dialect, query: async (_, statement) => sent.push(statement) && [] });
+    await database.prepare?.(cluster as never);
+    await (database.status as ProbeFunction)({ ...cluster, node: 'n1', ports: ports() } as never);
+    const address: ClientContext['address'] = (_, done) => done(undefined, { host: '127.0.0.1', port: 1 });
+    const client = database.client({ config: {}, keyPrefix, address } as ClientContext);
+    await new Promise((resolve) => client.attempt('n1', append, { session: 'p0', sequence: 1 }, resolve));
+    const tables = sent.flatMap((statement) => statement.match(/\w*faultline/g) ?? []);
+    expect(new Set(tables)).toEqual(new Set([`${keyPrefix}faultline`]));
+  });
+
+  it('`prepare` says why no node has created the table', async () => {
+    const database = sqlDatabase({ ...driver, dialect: 'postgresql', query: () => Promise.reject(new Error('denied')) });
+    await expect(database.prepare?.(cluster as never)).rejects.toThrow("no node has created the run's table (n1: denied; n2: denied)");
+  });
+
+  it('a dialect with another table counts as shared data, and is not created', () => {
+    const dialect = { ...sqlDialects.postgresql, write: 'insert into orders values ($1, $2)' };
+    const { prepare, sharedData } = sqlDatabase({ ...driver, dialect, query: async () => [] });
+    expect([prepare, sharedData]).toEqual([undefined, expect.stringContaining('not named faultline')]);
   });
 });
