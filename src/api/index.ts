@@ -100,6 +100,8 @@ export interface RunOptions extends CommonOptions {
    * `ports`. `simulated`: virtual time, for systems that can be simulated.
    */
   readonly world?: WorldName;
+  /** Tests the running cluster that this YAML file describes, instead of starting one. */
+  readonly attach?: string;
   /** Environment variables for the nodes' processes. Their values are never stored, and are masked in logs and reports. */
   readonly env?: Readonly<Record<string, string>>;
   readonly stopOnViolation?: boolean;

@@ -3,6 +3,7 @@
  * at the end. `run-campaign.ts` carries out plans in any world, and `sim/sim-campaign.ts` simulates seeds in worker threads.
  */
 import {
+  attachRefused,
   badUsageExitCode,
   type CampaignSummary,
   defined,
@@ -149,7 +150,8 @@ export abstract class Campaign {
     if (failure !== undefined) all.push('broken');
     const error = this.#error ?? (failure && { code: failure.code, message: failure.message });
     const checked = checkCampaign(this.gate, all);
-    const exitCode = checked.outcome === 'broken' && error?.code === descriptionMistake ? badUsageExitCode : checked.exitCode;
+    const isBadInput = error?.code === descriptionMistake || error?.code === attachRefused;
+    const exitCode = checked.outcome === 'broken' && isBadInput ? badUsageExitCode : checked.exitCode;
     return {
       summary: { ...checked, exitCode, runs, ...defined({ error }) },
       left: () => this.left(),

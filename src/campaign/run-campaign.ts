@@ -293,6 +293,9 @@ class RunCampaign extends Campaign {
       this.stop('it ended at the first violation (--stop-on-violation)');
       this.interrupt('another run found a violation, and --stop-on-violation was given');
     }
+    // A run after a failure of the harness might begin on a cluster that is not whole.
+    if (outcome === 'broken' && !worldNamed(slot.position.plan.world).startsNodes)
+      this.stop('it ended at a broken run on the attached cluster');
     this.#brokenInARow = outcome === 'broken' ? this.#brokenInARow + 1 : 0;
     if (budgetMs !== undefined && this.#brokenInARow >= BROKEN_IN_A_ROW_MAX)
       this.stop(`it ended after ${BROKEN_IN_A_ROW_MAX} broken runs in a row`);

@@ -42,6 +42,18 @@ export interface Clocks {
   skew(node: NodeId, clock: ClockRule | undefined, done: Done): void;
 }
 
+/** The faults that an attach file defines. */
+export interface CommandFaults {
+  has(kind: string): boolean;
+  /** Calls back once the fault is proven, or is known to have failed. `end` must follow in any case; its error breaks the run. */
+  begin(kind: string, node: NodeId, done: (proof: CommandProof, end: (ended: Done) => void) => void): void;
+}
+
+/** `unproven`: its command has run, and it has no proof. `merged`: the same command is in force already. */
+export type CommandProof =
+  | { readonly state: 'in-force' | 'unproven' | 'merged' }
+  | { readonly state: 'idle' | 'missing'; readonly reason: string };
+
 /** The file operations of nodes that are up. */
 export interface FileWatches {
   /**

@@ -20,7 +20,7 @@ import type {
   TraceItem,
 } from '../core/index.ts';
 import { FaultlineError } from '../core/index.ts';
-import type { Clocks, Disks, Processes } from './capabilities.ts';
+import type { Clocks, CommandFaults, Disks, Processes } from './capabilities.ts';
 
 /**
  * The nodes of a run, and the ways to reach them. Faults of processes, disks and clocks are capabilities (`capabilities.ts`). It uses
@@ -43,6 +43,12 @@ export interface Cluster {
   bootstrap?(node: NodeId, config: JsonObject, done: Done): void;
   /** Calls the function of a fault. The error has the code `refusedNow` if the function says that it cannot do this now. */
   control?(call: ControlCall, done: (error: Error | undefined, answer?: Json) => void): void;
+  /** Only on an attached cluster: how the names of the run's own keys and tables begin. */
+  readonly keyPrefix?: string;
+  /** Only on an attached cluster. */
+  readonly commandFaults?: CommandFaults;
+  /** Only if other machines carry out rules of `links`: calls back once they have confirmed all changes so far. */
+  awaitLinks?(done: () => void): void;
   /** Calls back when the node can serve, or when a job has succeeded. It is an error to start a running node, or a `lost` node (code `node-lost`). */
   start(node: NodeId, options: StartOptions, done: (error: Error | undefined, started?: { readonly boot: number }) => void): void;
   /** Only for real processes: passes on each line of the nodes' logs, soon after it was written, until the returned function is called. */
@@ -59,8 +65,6 @@ export interface Cluster {
   readonly commandFor?: ClientContext['commandFor'];
   /** The host of each node's ports. Only for real processes. */
   readonly hosts?: Readonly<Record<NodeId, string>>;
-  /** Only for an attached cluster: see `ClientContext`. */
-  readonly keyPrefix?: string;
   /** Makes a thread's client, in a world that must know which thread opens a connection. */
   client?(thread: ThreadId, context: ClientContext, make: (context: ClientContext) => Client): Client;
   /**
@@ -108,6 +112,8 @@ export interface ClusterObserver {
   ended?(read: (node: NodeId, file: string) => Uint8Array | undefined, dataFolder?: (node: NodeId) => string | undefined): void;
   /** A node ended although the harness did not end it. This is a finding, unless a fault made its disk fail. */
   died?(death: NodeDeath): void;
+  /** Something else has started a killed node again. It stays `down` until it is started. */
+  returned?(node: NodeId): void;
   /** A node that may be a one-shot script has ended with exit code 0. It is `lost` from now on. */
   finished?(node: NodeId): void;
   /** A restarted node was not ready in the allowed time. Either it was ready later, or its start failed with the code `notBack`. */
@@ -200,6 +206,10 @@ export type NodeState = 'down' | 'starting' | 'up' | 'paused';
 /** Which kinds of faults this cluster supports. A string is the reason why it does not. */
 export interface Capabilities {
   can(kind: string): true | string;
+  /** Whether this fault of the system may run. Absent: all may. */
+  canOwn?(kind: string): true | string;
+  /** Why no other fault can strike a link between nodes. Absent: proxies carry those links. */
+  readonly onlyCutsBetweenNodes?: string;
   /** Whether each node can have a disk of its own. Then the nodes of any program can lose power. Absent: they need none. */
   separateDisks?(): true | string;
   /** Whether steps can wait for file operations. Absent: the world has no FUSE disks. */

@@ -1,5 +1,17 @@
-/** The Cluster interface. Each of its implementations has a folder: real processes (`local`) and the simulation (`simulated`). */
-export type { Clocks, DiskEffect, DiskRule, Disks, FileWatches, HeldOperation, NodeLoss, PowerCutLoss, Processes } from './capabilities.ts';
+/** The Cluster interface. Each of its implementations has a folder: real processes (`local`), a cluster that runs already (`attached`) and the simulation (`simulated`). */
+export type {
+  Clocks,
+  CommandFaults,
+  CommandProof,
+  DiskEffect,
+  DiskRule,
+  Disks,
+  FileWatches,
+  HeldOperation,
+  NodeLoss,
+  PowerCutLoss,
+  Processes,
+} from './capabilities.ts';
 export type {
   Capabilities,
   Cluster,
@@ -10,6 +22,6 @@ export type {
   ProbeFailure,
   StartOptions,
 } from './cluster.ts';
-export { notBack, refusedNow, tooLate } from './cluster.ts';
+export { notBack, refusedNow, tooLate, unknownNode } from './cluster.ts';
 export { clocksOf, disksOf, processesOf } from './missing-capabilities.ts';
 export { parseReadyLine } from './ready-line.ts';

@@ -2,6 +2,7 @@
  * A system as the harness sees it: a list of services. Code that needs a field asks `serviceOf` for the service of a node. A question about
  * the whole run is a function with a rule, like those below, and no rule may depend on the order of the services.
  */
+import type { Attachment } from './attachment.ts';
 import { faultKindOf } from './faults/kinds.ts';
 import type { JsonObject } from './json.ts';
 import { allTogether, majority, type WhoServes } from './links.ts';
@@ -22,6 +23,8 @@ export interface ResolvedSystem extends SystemIdentity {
   /** Each comes after those that it needs. A flat module is one service. */
   readonly services: readonly [ResolvedService, ...ResolvedService[]];
   readonly catalog: SystemCatalog;
+  /** Only with `--attach`: the running cluster. The other fields then describe the system as it can be tested there. */
+  readonly attachment?: Attachment;
 }
 
 /** A group of like nodes. Its fields are complete, and grouped by the part of the harness that reads them. */

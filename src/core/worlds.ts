@@ -2,6 +2,8 @@
 export interface World {
   /** Nodes are processes, with an environment, a working folder and the faults that this machine allows. Otherwise they are simulated. */
   readonly realProcesses: boolean;
+  /** The harness starts the nodes. Otherwise they run already, and only `--attach` leads to them. */
+  readonly startsNodes: boolean;
   /** Each node has its own network, mount and PID namespaces, and the controller runs in private ones, where it may mount. */
   readonly privateNamespaces: boolean;
   /** Waiting costs nothing, and the load of the machine delays nothing. */
@@ -14,10 +16,11 @@ export interface World {
   readonly randomNodesMax: number;
 }
 
-export type WorldName = 'local' | 'namespaces' | 'simulated';
+export type WorldName = 'local' | 'namespaces' | 'simulated' | 'attached';
 
 const local: World = {
   realProcesses: true,
+  startsNodes: true,
   privateNamespaces: false,
   virtualTime: false,
   oneClock: false,
@@ -28,10 +31,25 @@ const local: World = {
 const worlds: Readonly<Record<WorldName, World>> = {
   local,
   namespaces: { ...local, privateNamespaces: true },
-  simulated: { realProcesses: false, privateNamespaces: false, virtualTime: true, oneClock: true, deterministic: true, randomNodesMax: 7 },
+  simulated: {
+    realProcesses: false,
+    startsNodes: true,
+    privateNamespaces: false,
+    virtualTime: true,
+    oneClock: true,
+    deterministic: true,
+    randomNodesMax: 7,
+  },
+  attached: { ...local, startsNodes: false },
 };
 
 export const worldNames = Object.keys(worlds) as readonly WorldName[];
+
+/** The worlds that `--world` may choose. */
+export const startedWorldNames: readonly WorldName[] = worldNames.filter((name) => worlds[name].startsNodes);
+
+/** The world of `--attach`. */
+export const attachedWorld: WorldName = 'attached';
 
 /** The name may come from a stored file. An unknown world counts as the default one, which promises the least. */
 export function worldNamed(name: string | undefined): World {

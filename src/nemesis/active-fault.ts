@@ -25,7 +25,7 @@ import { ProgramChanges } from './program-changes.ts';
 import type { Strike, Strikes } from './targets.ts';
 import { readReference, resolveReference, type TargetContext } from './targets.ts';
 
-/** One fault in force, of any kind. Each callback is called once; those of link faults are called immediately. */
+/** One fault in force, of any kind. Each callback is called once; those of link faults are called immediately, unless hosts must confirm their rules. */
 export interface ActiveFault {
   /** Calls `done` when the fault is in force, or is known to have failed. */
   begin(done: () => void): void;
@@ -212,7 +212,13 @@ interface RuledLink {
   readonly rule: LinkRule;
 }
 
-export function createLinkFault(id: string, order: number, links: Links, ruled: readonly RuledLink[]): ActiveFault {
+export function createLinkFault(
+  id: string,
+  order: number,
+  links: Links,
+  ruled: readonly RuledLink[],
+  awaitLinks?: Cluster['awaitLinks'],
+): ActiveFault {
   let effect: LinkEffect = { seen: 0, affected: 0, connectionsRefused: 0, connectionsReset: 0 };
   let refusal: string | undefined;
   let isApplied = false;
@@ -224,7 +230,8 @@ export function createLinkFault(id: string, order: number, links: Links, ruled: 
       } catch (error) {
         refusal = messageOf(error);
       }
-      done();
+      if (awaitLinks === undefined) done();
+      else awaitLinks(done);
     },
     end(done) {
       if (isApplied) {
@@ -232,7 +239,11 @@ export function createLinkFault(id: string, order: number, links: Links, ruled: 
         links.remove(id);
         isApplied = false;
       }
-      done();
+      if (awaitLinks === undefined) return done();
+      awaitLinks(() => {
+        effect = links.effect(id);
+        done();
+      });
     },
     proof() {
       if (refusal !== undefined) return { state: 'missing', effect: {}, reason: refusal };

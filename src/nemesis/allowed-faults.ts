@@ -83,7 +83,7 @@ export function declaredGoals<Of extends FaultGoal['of']>(of: Of, view: RunView)
 /** How the user gets more faults of a kind. */
 function adviceForMore(kind: string, view: RunView): string {
   if (view.plan.swarmKinds?.includes(kind) === true) return 'Run more seeds';
-  return isAllowed(kind, view) ? 'Raise the time limit' : `Add ${kind} to the faults`;
+  return isAllowed(kind, view) ? 'Raise the time limit' : (view.whyImpossible?.(kind) ?? `Add ${kind} to the faults`);
 }
 
 /** If the fault is one of a single node, that node belongs to the service. */

@@ -20,7 +20,7 @@ import type { NodeKeeper } from './node-keeper.ts';
 import type { Strikes } from './targets.ts';
 
 export interface ClusterFaultContext {
-  readonly cluster: Pick<Cluster, 'control'>;
+  readonly cluster: Pick<Cluster, 'control' | 'disks'>;
   readonly nodes: readonly NodeId[];
   readonly links: Links;
   readonly keeper: NodeKeeper;
@@ -145,6 +145,7 @@ export function createController(
       kill: (node) => strike('kill', node, (hold, struck) => keeper.kill(hold, [node], struck)),
       pause: (node) => strike('pause', node, (hold, struck) => keeper.pause(hold, [node], struck)),
       async rebuild(node) {
+        if (typeof cluster.disks === 'string') throw new Error(`rebuild ${node}: ${cluster.disks}, and none of its nodes is ever emptied`);
         if (changesMembers === true) await requireRemoval(node);
         await strike('rebuild', node, (hold, struck) => keeper.kill(hold, [node], struck, rebuild));
       },

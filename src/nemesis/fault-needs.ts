@@ -20,6 +20,7 @@ import {
   isTraced,
   type JsonObject,
   type LinkEnd,
+  type LinkRule,
   lastingServices,
   linkRuleOf,
   logTextOf,
@@ -60,6 +61,8 @@ export interface FaultSupport {
   readonly connections: boolean;
   /** Whether single packets can be dropped. */
   readonly packets: boolean;
+  /** Why only partitions can strike links between nodes. Undefined if other faults can too. */
+  readonly onlyCuts: string | undefined;
   /** The types of these messages, if the system names them. */
   readonly messageTypes: readonly string[];
   /** Whether the requests and replies of clients are such messages too. */
@@ -106,7 +109,7 @@ export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, s
   return {
     system: name,
     can(kind) {
-      if (Object.hasOwn(faults, kind)) return true;
+      if (Object.hasOwn(faults, kind)) return capabilities?.canOwn?.(kind) ?? true;
       const isMonotonic = !isSimulated && !runsPrograms(system) && faultKindOf(kind)?.acts?.on === 'clocks';
       return isMonotonic ? `the nodes of "${name}" use only the monotonic clock, which nobody can set` : (capabilities?.can(kind) ?? true);
     },
@@ -116,6 +119,7 @@ export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, s
     messages: seesAll || stdio !== undefined || (!isSimulated && isFramed && !isEncrypted),
     connections: !seesAll && stdio === undefined,
     packets: capabilities?.dropsPackets === true && stdio === undefined,
+    onlyCuts: capabilities?.onlyCutsBetweenNodes,
     messageTypes: [...new Set(services.flatMap(({ observation }) => observation.messageTypes ?? []))],
     clientMessages: stdio !== undefined,
     clientStreams: servicesWithClients(system).some(({ clients }) => clients.transport === 'stream'),
@@ -195,7 +199,7 @@ function shapeOf(spec: FaultSpec): string | undefined {
 
 function unmetByKind(
   step: FaultSpec,
-  { system, can, durable, binaries, leader, faults, isSimulated }: FaultSupport,
+  { system, can, durable, binaries, leader, faults, isSimulated, onlyCuts }: FaultSupport,
 ): UnmetNeed | undefined {
   const { kind } = step;
   if (step.kind === 'restart' && step.binary !== undefined && binaries !== true)
@@ -203,8 +207,8 @@ function unmetByKind(
   const described = faultKindOf(kind, faults);
   if (described === undefined) return ofAnotherSystem(kind, system);
   const possible = can(kind);
-  if (possible !== true)
-    return { path: ['kind'], expected: 'a fault that is possible with real processes on this machine', got: `"${kind}"`, why: possible };
+  const where = onlyCuts === undefined ? 'with real processes on this machine' : 'on this cluster';
+  if (possible !== true) return { path: ['kind'], expected: `a fault that is possible ${where}`, got: `"${kind}"`, why: possible };
   const { acts } = described;
   const own = faults[kind];
   if (own !== undefined && isSimulated && !areRequests(own)) {
@@ -260,6 +264,8 @@ interface Carrier {
 function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | undefined {
   const rule = linkRuleOf(step);
   if (!('from' in step) || rule === undefined) return undefined;
+  const ofProxies = unmetByProxies(step, rule, support);
+  if (ofProxies !== undefined) return ofProxies;
   if (rule.kind === 'reset') return unmetByReset(rule, support);
   if (rule.kind === 'drop' && rule.packets === true) return unmetByPackets(step, rule.match !== undefined, support);
   if (rule.kind === 'blackhole') return unmetByBlackhole(step, support);
@@ -295,6 +301,18 @@ function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | un
     };
   const why = http1.refusals[rule.kind] ?? 'HTTP/1 has only requests and responses, and matches them by their order';
   return { path: ['kind'], expected: wholeLinks, got, why };
+}
+
+function unmetByProxies(
+  { from, to }: { from: LinkEnd; to: LinkEnd },
+  rule: LinkRule,
+  { onlyCuts, can }: FaultSupport,
+): UnmetNeed | undefined {
+  if (onlyCuts === undefined || !whoseEnd(from).nodes || !whoseEnd(to).nodes) return undefined;
+  const why = cutsLink(rule) ? can('partition') : onlyCuts;
+  return why === true
+    ? undefined
+    : { path: ['kind'], expected: 'a fault that is possible on this cluster', got: `"${rule.kind}" between nodes`, why };
 }
 
 function unmetByBlackhole({ from, to }: { from: LinkEnd; to: LinkEnd }, { packets }: FaultSupport): UnmetNeed | undefined {

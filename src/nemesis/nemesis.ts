@@ -17,6 +17,7 @@ import {
   type Plan,
   type ServiceFault,
   servicesOf,
+  stateUnder,
   type TraceEvent,
   type WhoServes,
 } from '../core/index.ts';
@@ -75,6 +76,8 @@ export interface Nemesis {
    * Must be called when a node ends by itself. It stays down until the heal phase, or until the end of the fault that made its disk fail.
    */
   died(node: NodeId, diskFailed?: true): void;
+  /** Must be called when something else has started a killed node again. Ends its kills, so that they record the outage that was seen. */
+  returned(node: NodeId): void;
   /** Takes the place of `died` if it returns true: the node may have been removed from the voters, and has exited on purpose. */
   acceptsExit(death: NodeDeath): boolean;
   /** Such a node need not answer. */
@@ -191,6 +194,9 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     died(node, diskFailed) {
       for (const step of steps) step.disturb();
       keeper.died(node, diskFailed);
+    },
+    returned(node) {
+      for (const step of steps) if (stateUnder(step.report().kind) === 'down' && step.struck?.includes(node) === true) step.end();
     },
     restart: (targets, done) => keeper.restart('control', targets, {}, () => done()),
     loadGate: context.loadGate,
@@ -331,7 +337,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     leader: (service) => leaderships.of(service).leader(),
     inRole: (role, service) => leaderships.of(service).inRole(role),
     resolved,
-    can: (kind) => Object.hasOwn(faults, kind) || cluster.capabilities.can(kind),
+    can: (kind) => (Object.hasOwn(faults, kind) ? (cluster.capabilities.canOwn?.(kind) ?? true) : cluster.capabilities.can(kind)),
     record: options.record,
     disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
     isIsolated: (node, id) =>

@@ -27,13 +27,16 @@ import {
   rulesFor,
 } from './active-fault.ts';
 import { type ClusterFaultContext, createClusterFault, isControl } from './cluster-fault.ts';
+import { createCommandFault } from './command-fault.ts';
 import type { LoadGate } from './load-gate.ts';
 import { createMemberFault } from './member-fault.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext, targetOfPartition } from './targets.ts';
 
 export interface ResolveContext extends TargetContext, ServiceFaultContext, ClusterFaultContext {
-  readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'processes' | 'clock'>;
+  readonly cluster: ServiceFaultContext['cluster'] &
+    ClusterFaultContext['cluster'] &
+    Pick<Cluster, 'processes' | 'clock' | 'commandFaults' | 'awaitLinks'>;
   leader(service?: string): NodeId | undefined;
   readonly clocks: ClockSkews;
   readonly disks: Disks;
@@ -97,6 +100,8 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
     case 'services': {
       const own = context.faults[step.kind];
       if (own === undefined) throw new TypeError(`Expected the system to define the fault ${step.kind}.`);
+      const { commandFaults } = context.cluster;
+      if (commandFaults?.has(step.kind) === true) return createCommandFault(step.kind, struck, commandFaults, context);
       const { begin, end, timeoutMs } = own;
       if ('restartWith' in begin)
         return createRestartFault(
@@ -160,7 +165,8 @@ function resolveLinkFault(step: LinkStep, order: number, context: ResolveContext
 
 function linkFault(step: FaultStep, order: number, links: readonly Link[], context: ResolveContext): ActiveFault {
   const rule = linkRuleOf(step);
-  const fault = createLinkFault(step.id, order, context.links, rule === undefined ? [] : rulesFor(rule, links, context));
+  const ruled = rule === undefined ? [] : rulesFor(rule, links, context);
+  const fault = createLinkFault(step.id, order, context.links, ruled, context.cluster.awaitLinks);
   if (step.kind !== 'reset' || step.holdMs === undefined) return fault;
   const { holdMs } = step;
   const hold = createLinkFault(`${step.id} hold`, order, context.links, rulesFor({ kind: 'hold' }, links, context));

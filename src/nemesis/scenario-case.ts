@@ -153,6 +153,8 @@ export class ScenarioCase {
     const [first] = missing;
     if (first === undefined) return undefined;
     const lack = `it uses ${missing.join(', ')}, which this run does not generate`;
+    const ofWorld = missing.map((fault) => this.#options.run.whyImpossible?.(fault)).find((why) => why !== undefined);
+    if (ofWorld !== undefined) return { lack, advice: ofWorld };
     if (first === 'kill-all') return { lack, advice: adviceForTotalOutage(this.view) };
     if (!this.view.tolerates(first)) return { lack, advice: `If the system survives it, let \`tolerates\` allow \`${first}\`` };
     if (this.registration?.scenario === silentConnections) return { lack, advice: `For silent connections, use ${SILENT_OPTIONS}` };

@@ -109,7 +109,7 @@ interface SuitableGroup {
   readonly obstacle: Obstacle;
 }
 
-function suitableGroups({ plan, system, clusters }: RunView): SuitableGroup[] {
+function suitableGroups({ plan, system, clusters, whyImpossible }: RunView): SuitableGroup[] {
   const { services, nodes, from } = plan.system;
   const leftOut = { lack: 'the options leave them out', advice: ADVICE_FOR_GROUP };
   const lacksPartitions = plan.aims?.isChecked === true && services === undefined;
@@ -118,7 +118,7 @@ function suitableGroups({ plan, system, clusters }: RunView): SuitableGroup[] {
   if (clusters.length > 0) {
     const withoutPartitions = {
       lack: 'the faults include no partition',
-      advice: 'For the failover scenarios, add partition to the faults',
+      advice: whyImpossible?.('partition') ?? 'For the failover scenarios, add partition to the faults',
     };
     groups.push({ ...failovers, obstacle: lacksPartitions ? withoutPartitions : leftOut });
   } else if (services === undefined && nodes.length >= FAILOVER_NODES_MIN && from !== undefined && !declaresWhoServes(system)) {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { connect, isIP, type Socket } from 'node:net';
 import { resolve } from 'node:path';
 import tls from 'node:tls';
 import {
@@ -38,6 +38,8 @@ export interface Credentials {
   /** If defined, clients use HTTPS. */
   readonly ca?: string;
   readonly token?: string;
+  /** The host that the node's certificate names, if a proxy is dialled in its place. Default: the dialled one. */
+  readonly certifiedHost?: string | undefined;
 }
 
 /** Throws a FaultlineError for a file that cannot be read. */
@@ -127,8 +129,9 @@ class HttpConnection implements Connection {
 
   #dial(first: Buffer): Socket {
     const { address } = this.#endpoint;
-    const { ca } = this.#credentials;
-    const socket = ca === undefined ? connect(address) : tls.connect({ ...address, ca, rejectUnauthorized: true });
+    const { ca, certifiedHost } = this.#credentials;
+    const socket =
+      ca === undefined ? connect(address) : tls.connect({ ...address, ca, rejectUnauthorized: true, ...identityOf(certifiedHost) });
     socket.setNoDelay();
     socket.on(ca === undefined ? 'connect' : 'secureConnect', () => {
       this.#localPort = socket.localPort;
@@ -198,4 +201,13 @@ function startsAsHttp(bytes: Buffer | undefined): boolean {
 
 export function connectionBusy({ method, path }: Parameters<Connection['send']>[0]): FaultlineError {
   return new FaultlineError('connection-busy', `Expected one request at a time, got ${method} ${path} during another one.`);
+}
+
+/** The name of a server in TLS cannot be an IP address. */
+function identityOf(host: string | undefined): tls.ConnectionOptions {
+  if (host === undefined) return {};
+  return {
+    ...(isIP(host) === 0 && { servername: host }),
+    checkServerIdentity: (_, certificate) => tls.checkServerIdentity(host, certificate),
+  };
 }

@@ -9,13 +9,13 @@ export { writeBundle } from './bundle/write-bundle.ts';
 export { AssertionCheck } from './checks/assertion-check.ts';
 export { builtInChecks } from './checks/built-in-checks.ts';
 export { openCheckers, withRules } from './checks/open-checkers.ts';
-export { whyNotOwnKeys } from './clients/own-keys.ts';
 export type { TriedStep } from './doctor/tried-step.ts';
 export { trySimulation } from './doctor/try-simulation.ts';
 export { trySystem } from './doctor/try-system.ts';
 export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
 export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './phases/after-crash.ts';
 export { printWarning } from './phases/print-warning.ts';
+export { attachedSystems, notAttached } from './plan/attached-system.ts';
 export { localCoreMs, withCore } from './plan/draw-core.ts';
 export {
   defaultPhases,

@@ -1,10 +1,12 @@
 import { performance } from 'node:perf_hooks';
+import type { AttachedCluster } from '../cluster/attached/index.ts';
 import {
   chooseDiskMethod,
   createLocalCluster,
   type KeptCluster,
   type LocalCluster,
   measureCpu,
+  type RealCluster,
   readServiceCredentials,
   readVersion,
   type ServiceCredentials,
@@ -14,6 +16,7 @@ import {
 import { namespaceMachines, trafficOf } from '../cluster/namespaces/index.ts';
 import {
   type Checker,
+  type CheckerResult,
   type CpuUse,
   defined,
   type Finding,
@@ -40,6 +43,7 @@ import {
 import { DecisionLog } from '../nemesis/index.ts';
 import { findingShape, type NodeEnvironment, Secrets } from '../secrets/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
+import { attach, attachedGoals, seesCrashes } from './attached-run.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
@@ -130,6 +134,9 @@ class LocalRun {
   readonly #system: RunSystem;
   readonly #exhaustion: ExhaustionWatch;
   readonly #wallStart = performance.now();
+  /** One of the two is set once the cluster is open. */
+  #local: LocalCluster | undefined;
+  #attached: AttachedCluster | undefined;
   #phases: RunPhases | undefined;
   #calls: CallRecorder | undefined;
   #faultCheck: FaultCheck | undefined;
@@ -170,7 +177,7 @@ class LocalRun {
   }
 
   async #runToVerdict(): Promise<RunVerdict> {
-    let cluster: LocalCluster | undefined;
+    let cluster: RealCluster | undefined;
     let result: RunPhasesResult;
     let systemVersion: string | undefined;
     try {
@@ -189,8 +196,11 @@ class LocalRun {
     });
     this.#exhaustion.inspectNodes();
     await Promise.all(this.#looks.values());
-    const ofProcesses = cluster === undefined ? [] : processGoals(cluster, this.#bypass);
+    const ofProcesses = this.#goalsOfWorld();
     const closeError = cluster === undefined ? undefined : await closed(cluster);
+    // A host may have been lost for some time before that was noticed.
+    const loss = this.#attached?.loss();
+    if (loss !== undefined) result = { ...brokenResult(loss, 'a host was lost'), faults: result.faults };
     this.#secrets.maskLogs(this.#writer.dir);
     this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
     const logTimeOf = (node: NodeId, line: number) => cluster?.logTimeOf(node, line);
@@ -198,7 +208,7 @@ class LocalRun {
     const outcome = this.#system.withFailure({ ...result, goals: [...(result.goals ?? []), ...ofProcesses, ...this.#portGoals.values()] });
     const { history } = this.#record;
     const { remark } = this.#options;
-    const results = this.#record.results(outcome);
+    const results = this.#withoutBlindChecks(this.#record.results(outcome));
     const { config } = this.#options.plan.system;
     const upgrades = await describeUpgrades(outcome.faults, (binary) => readVersion(this.#system.system, { ...config, binary }));
     const checked = {
@@ -217,11 +227,24 @@ class LocalRun {
       askGate: this.#options.askGate,
       logTimeOf,
       isBrief: this.#options.isBrief,
-      ...defined({ cpu: this.#cpu, starvation, systemVersion, images: cluster?.images(), restarts: cluster?.restarts() }),
+      ...defined({ cpu: this.#cpu, starvation, systemVersion, images: this.#local?.images(), restarts: this.#local?.restarts() }),
     });
   }
 
-  #phasesIn(cluster: LocalCluster): Promise<RunPhasesResult> {
+  #goalsOfWorld(): Goal[] {
+    const { plan, system } = this.#options;
+    if (system.attachment !== undefined) return attachedGoals(plan, system, system.attachment);
+    return this.#local === undefined ? [] : processGoals(this.#local, this.#bypass);
+  }
+
+  /** A pass must not list a check that could not fail. */
+  #withoutBlindChecks(results: Record<string, CheckerResult>): Record<string, CheckerResult> {
+    const { crashes, ...others } = results;
+    const isBlind = this.#attached !== undefined && !seesCrashes(this.#options.system, this.#attached);
+    return isBlind && crashes?.verdict === 'valid' ? others : results;
+  }
+
+  #phasesIn(cluster: RealCluster): Promise<RunPhasesResult> {
     const { plan, keepRunning, control, drive = drivePhases, recorded } = this.#options;
     const { system, workload } = this.#system;
     const record = this.#record;
@@ -232,7 +255,7 @@ class LocalRun {
       (event) => record.event(event),
       (event) => recorded?.(event),
       (event) => this.#measureLoad(event),
-      (event) => this.#findBypass(cluster, event),
+      (event) => this.#local && this.#findBypass(this.#local, event),
     ]);
     this.#exhaustion.watch(cluster);
     this.#recordCalls(cluster);
@@ -251,8 +274,8 @@ class LocalRun {
       acceptsFailure: record.acceptsFailure.bind(record),
       stoppedLists: record.stoppedLists.bind(record),
       hold: (release) => {
-        if (keepRunning === undefined) release();
-        else keepRunning(cluster).then(release, release);
+        if (keepRunning === undefined || this.#local === undefined) release();
+        else keepRunning(this.#local).then(release, release);
       },
     };
     const begun = (phases: RunPhases): void => {
@@ -273,7 +296,7 @@ class LocalRun {
   }
 
   /** The calls of a crash search are spread over several runs, so none of those could tell a whole story. */
-  #recordCalls(cluster: LocalCluster): void {
+  #recordCalls(cluster: RealCluster): void {
     const { plan, kept, recordsCalls } = this.#options;
     if (recordsCalls === false || kept !== undefined) return;
     this.#calls = this.#record.recordCalls(cluster);
@@ -287,7 +310,7 @@ class LocalRun {
   }
 
   /** Records the logs in the files of the stopped nodes. */
-  #readLogs({ nodes, clock }: LocalCluster, dataFolderOf?: (node: NodeId) => string | undefined): void {
+  #readLogs({ nodes, clock }: RealCluster, dataFolderOf?: (node: NodeId) => string | undefined): void {
     for (const node of nodes) {
       const dataFolder = dataFolderOf?.(node);
       const logs = dataFolder === undefined ? undefined : serviceOf(this.#system.system, node).observation.readLog?.({ node, dataFolder });
@@ -336,7 +359,19 @@ class LocalRun {
     if (this.#options.stopOnViolation) this.#phases?.interrupt('a violation was found, and --stop-on-violation was given');
   }
 
-  #openCluster(): Promise<LocalCluster> {
+  async #openCluster(): Promise<RealCluster> {
+    const { system } = this.#system;
+    if (system.attachment === undefined) {
+      this.#local = await this.#openLocalCluster();
+      return this.#local;
+    }
+    const { runId, dir: runFolder } = this.#writer;
+    const settings = { plan: this.#options.plan, system, runId, runFolder, credentials: this.#credentials, secrets: this.#secrets };
+    this.#attached = await attach(system.attachment, settings);
+    return this.#attached;
+  }
+
+  #openLocalCluster(): Promise<LocalCluster> {
     const { plan } = this.#options;
     const system = this.#system.system;
     const world = worldNamed(plan.world);
@@ -378,6 +413,6 @@ function variablesRemark({ system }: Plan): string[] {
   return names.length === 0 ? [] : [`the Compose file took ${names.join(', ')} from the environment`];
 }
 
-function closed(cluster: LocalCluster): Promise<Error | undefined> {
+function closed(cluster: RealCluster): Promise<Error | undefined> {
   return new Promise((resolve) => cluster.close(resolve));
 }

@@ -28,6 +28,11 @@ export function maskCredentials(text: string, kind: TextKind, found?: (secret: s
   return replaceSpans(text, findCredentials(text, kind), kind === 'message' ? MASK : REDACTED, found);
 }
 
+/** The secrets in a command or a setting. */
+export function findSecrets(text: string): string[] {
+  return findCredentials(text, 'settings').map(({ from, to }) => text.slice(from, to));
+}
+
 export function findCredentials(text: string, kind: TextKind, limit: ValueLimit = () => text.length): Span[] {
   const search = { text, kind, limit };
   return [...findByName(search), ...findByForm(search)];

@@ -5,7 +5,7 @@
  * can print a value backwards, or break it over two lines.
  */
 export { BundleSecrets, type RecordSecrets } from './bundle-secrets.ts';
-export { REDACTED } from './credentials.ts';
+export { findSecrets, REDACTED } from './credentials.ts';
 export type { DescriptionFile } from './descriptions.ts';
 export { MASKED_CHARS_MIN } from './encodings.ts';
 export { environmentNamePattern, type NodeEnvironment, requireEnvironment } from './environment.ts';

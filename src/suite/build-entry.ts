@@ -127,7 +127,7 @@ function buildSystem({ entry, path, pathOf }: ExpandedEntry, file: string, known
   const fixed = moduleOf(ref, known)?.nodes;
   if (fixed !== undefined && entry.nodes !== undefined)
     problems.push(badValue(pathOf('nodes'), 'expected no nodes for a system with services, got some; each service has `replicas`'));
-  const names = fixed ?? (typeof nodes === 'number' ? Array.from({ length: nodes }, (_, i) => `n${i + 1}`) : nodes);
+  const names = fixed ?? known.nodes ?? (typeof nodes === 'number' ? Array.from({ length: nodes }, (_, i) => `n${i + 1}`) : nodes);
   for (const [i, node] of names.entries()) {
     const path = [...pathOf('nodes'), i];
     if (!/^[A-Za-z][A-Za-z0-9-]{0,31}$/.test(node) || /^c\d+$/.test(node) || reservedNames.includes(node)) {

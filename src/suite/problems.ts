@@ -59,7 +59,7 @@ export function throwProblems(problems: readonly PlacedProblem[]): void {
 /** Adds the place in the file to each problem, and the path to its message. */
 export function placeProblems(
   problems: readonly Problem[],
-  kind: 'suite' | 'plan' | 'system' | 'compose',
+  kind: 'suite' | 'plan' | 'system' | 'compose' | 'attach',
   placeOf: (path: Path, at?: 'key') => SourceLocation,
 ): PlacedProblem[] {
   return problems.map(({ code, message, path, at }) => ({

@@ -116,6 +116,8 @@ export interface KnownNames {
   scenarios?(system: string): readonly string[] | undefined;
   /** The results of loading the modules that `system` names, by `from`. If absent, a suite cannot name modules. */
   readonly modules?: ReadonlyMap<string, KnownModule>;
+  /** The nodes of an attached cluster. They replace those of every entry. */
+  readonly nodes?: readonly string[];
   /** Absent: the names in `known` are not checked. */
   readonly findingNames?: FindingNames;
 }

@@ -30,7 +30,7 @@ export interface SystemDefinition
   extends Pick<System, 'name'>,
     DeprecatedDefinition,
     Partial<Omit<System, Required | 'launch' | 'status' | 'ready' | 'variants' | 'faults'>> {
-  /** How a node is started. Not needed for a system with a `protocol`. */
+  /** How a node is started. Not needed for a system with a `protocol`, or with `--attach`. */
   readonly launch?: System['launch'];
   /** The nodes themselves, as a class over `Env`: they run as processes and in the simulated world. Replaces `launch` and `simulate`. */
   readonly protocol?: Protocol;
@@ -88,7 +88,7 @@ export function defineSystem(definition: SystemDefinition, module?: string): Def
 export function defineSystem(given: object, module?: string): DefinedSystem | WithServices {
   const definition = given as SystemDefinition | WithServices;
   if (hasServices(definition)) return definition;
-  const problems = checkDefinition(definition);
+  const problems = checkSystem(definition);
   if (problems.length > 0) throw badInput('bad-system', problems.join('\n  '));
   return completeSystem(definition, module);
 }
@@ -128,9 +128,14 @@ export function completeFields(value: object): System {
 
 /** Returns the mistakes in a description, each with the field, the expected value and the actual one. Without any, it can become a `System`. */
 export function checkDefinition(value: unknown): string[] {
+  const lacksLaunch = isPlainObject(value) && value['launch'] === undefined && value['protocol'] === undefined;
+  return [...(lacksLaunch ? ['launch: expected a function, got nothing'] : []), ...checkSystem(value)];
+}
+
+/** The same for a system that may be tested only with `--attach`, and then needs no `launch`. */
+export function checkSystem(value: unknown): string[] {
   if (!isPlainObject(value)) return [`expected an object that describes a system (name, launch, client, ...), got ${shown(value)}`];
-  const canLaunch = value['launch'] !== undefined || value['protocol'] !== undefined;
-  return [...(canLaunch ? [] : ['launch: expected a function, got nothing']), ...is.problemsIn(definitionSchema, value)];
+  return is.problemsIn(definitionSchema, value);
 }
 
 /** Adds the defaults to a description that `checkDefinition` accepts. `module`: the URL that it was loaded from. */

@@ -13,7 +13,7 @@ import { fieldGroups, fields } from './fields.ts';
 import { Guard } from './module-failure.ts';
 import type { TypeErrors } from './type-errors.ts';
 
-export { checkFields, completeFields } from './define-system.ts';
+export { checkFields, checkSystem, completeFields } from './define-system.ts';
 /** @internal Left out of the declarations, because its type needs Zod, which users do not install. */
 export { fields, type YamlForm } from './fields.ts';
 export { FunctionFailure, Guard, mistakeIn, whereOf, withThrown } from './module-failure.ts';

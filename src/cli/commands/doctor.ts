@@ -11,24 +11,25 @@ import {
   fixedNodesOf,
   maxNodesOf,
   orUndefined,
+  startedWorldNames,
   type WorldName,
   worldNamed,
-  worldNames,
 } from '../../core/index.ts';
 import type { TriedStep } from '../../run/index.ts';
 import { standardOutput } from '../ending.ts';
 import { enterWorld } from '../enter-world.ts';
-import { MAX_NODES, resultsOption, wholeNumber, worldOption } from '../options/options.ts';
+import { attachOption, MAX_NODES, resultsOption, wholeNumber, worldOption } from '../options/options.ts';
 import { escapeForLog } from '../output/job-log.ts';
 
 const DEFAULT_NODES = 3;
-const realWorlds = worldNames.filter((name) => worldNamed(name).realProcesses);
+const realWorlds = startedWorldNames.filter((name) => worldNamed(name).realProcesses);
 
 interface DoctorFlags {
   readonly system?: string;
   readonly nodes?: number;
   readonly binary?: string;
   readonly world?: WorldName;
+  readonly attach?: string;
   readonly workload?: string;
   readonly readyTimeout?: string;
   readonly results: string;
@@ -50,9 +51,11 @@ export function doctorCommand(): Command {
     )
     .option('--binary <path>', 'the program to try, for a system with the setting `binary`')
     .addOption(worldOption('where to try --system; default: local, unless the system declares its ports').choices(realWorlds))
+    .addOption(attachOption())
     .addOption(resultsOption())
     .action(async (suite: string | undefined, flags: DoctorFlags) => {
       if (suite !== undefined || flags.system !== undefined) process.exitCode = await tryNamed(suite, flags);
+      else if (flags.attach !== undefined) throw badInput('unused-option', '--attach: expected --system or a suite too, got neither');
       else if (flags.workload === undefined && flags.readyTimeout === undefined) showMachine();
       else throw badInput('unused-option', '--workload and --ready-timeout: expected --system or a suite too, got neither');
     });
@@ -60,12 +63,16 @@ export function doctorCommand(): Command {
 
 /** Tries a system as `run --system` would start it, and prints each step. Returns the exit code. */
 async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<number> {
-  const { system, nodes: wanted, binary, workload, world: chosen } = flags;
+  const { system, nodes: wanted, binary, workload, attach } = flags;
   // Loading systems takes time.
-  const [{ parsePositiveDuration, sameArguments, subjectOf, worldOf }, { expandEntry, systemOf, trySimulation, trySystem }] =
-    await Promise.all([import('../options/subject.ts'), import('../../run/index.ts')]);
+  const [
+    { parsePositiveDuration, sameArguments, subjectOf, worldOf },
+    { expandEntry, systemOf, trySimulation, trySystem },
+    { chosenWorld },
+  ] = await Promise.all([import('../options/subject.ts'), import('../../run/index.ts'), import('../options/attach.ts')]);
+  const chosen = chosenWorld(flags);
   const readyTimeoutMs = flags.readyTimeout === undefined ? undefined : parsePositiveDuration(flags.readyTimeout, '--ready-timeout');
-  const subjectFlags = (nodes: number | undefined) => ({ bug: [], ...defined({ system, workload, nodes, binary }) });
+  const subjectFlags = (nodes: number | undefined) => ({ bug: [], ...defined({ system, workload, nodes, binary, attach }) });
   const open = async (count: number | undefined) => {
     const { entries, systems } = await subjectOf(suite, subjectFlags(count), chosen ?? 'local');
     const [first] = entries;
@@ -74,8 +81,8 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   };
   const usual = await open(wanted);
   const resolved = systemOf(usual.systems, usual.entry.system);
-  const nodes =
-    wanted ?? (suite === undefined && fixedNodesOf(resolved) === undefined ? Math.min(DEFAULT_NODES, maxNodesOf(resolved)) : undefined);
+  const hasOpenNodes = (suite ?? attach ?? fixedNodesOf(resolved)) === undefined;
+  const nodes = wanted ?? (hasOpenNodes ? Math.min(DEFAULT_NODES, maxNodesOf(resolved)) : undefined);
   const { entry, systems } = nodes === wanted ? usual : await open(nodes);
   const world = worldOf({ entries: [entry], systems }, chosen);
   await enterWorld(world);
@@ -87,8 +94,9 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   };
   const works = await trySystem(expandEntry(entry, 1, systems, world), tried, logFolder);
   const simulated = sameArguments(suite, { bug: [], ...defined({ system, workload }) }, []);
-  if (works && entry.system.from !== undefined) printSimulation(simulated, await trySimulation(entry, systems, world));
-  const next = `npx faultline run ${sameArguments(suite, subjectFlags(nodes), [['--world', chosen]])}`;
+  if (works && entry.system.from !== undefined && attach === undefined)
+    printSimulation(simulated, await trySimulation(entry, systems, world));
+  const next = `npx faultline run ${sameArguments(suite, subjectFlags(nodes), [['--world', flags.world]])}`;
   const lines = [
     ...(existsSync(logFolder) ? [`The logs of the nodes are in ${logFolder}.`] : []),
     ...(works && readyTimeoutMs !== undefined ? [`For runs, put readyTimeout: '${flags.readyTimeout}' into the module or the suite.`] : []),

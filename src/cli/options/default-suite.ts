@@ -7,6 +7,7 @@ import {
   findSystem,
   fixedNodesOf,
   isForScenarios,
+  type ResolvedSystem,
   type Systems,
   type WorldName,
   worldFor,
@@ -71,8 +72,13 @@ export function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: W
   // In namespaces, a reset would send all connections of a cluster through proxies.
   if (defaultFaults === undefined && worldNamed(worldFor(system, world)).privateNamespaces && fixedNodesOf(system) === undefined)
     suitable.delete('reset');
-  return {
-    ...entry,
-    nemesis: { ...entry.nemesis, randomFaults: (defaultFaults ?? entry.nemesis.randomFaults).filter((name) => suitable.has(name)) },
-  };
+  const usual = (defaultFaults ?? entry.nemesis.randomFaults).filter((name) => suitable.has(name));
+  const randomFaults = [...new Set([...usual, ...faultsOfAttachment(system, entry.system.nodes.length)])];
+  return { ...entry, nemesis: { ...entry.nemesis, randomFaults } };
+}
+
+/** Naming a fault in the attach file selects it. One that serves a scenario is left to that. */
+function faultsOfAttachment({ attachment, catalog: { faults = {} } }: ResolvedSystem, nodeCount: number): string[] {
+  const named = attachment === undefined ? [] : [...Object.keys(attachment.faults), ...attachment.moduleFaults];
+  return named.filter((name) => Object.hasOwn(faults, name) && !isForScenarios(faults[name]) && (faults[name]?.minNodes ?? 1) <= nodeCount);
 }

@@ -4,7 +4,7 @@
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ExploreStrategy } from '../../campaign/index.ts';
-import { type ConsistencyLevel, parseConsistency, type Shard, type WorldName, worldNames } from '../../core/index.ts';
+import { type ConsistencyLevel, parseConsistency, type Shard, startedWorldNames, type WorldName } from '../../core/index.ts';
 import { addAlias, withDeprecatedValues } from './deprecated.ts';
 import { parseShard } from './shard.ts';
 
@@ -13,7 +13,11 @@ export function resultsOption(): Option {
 }
 
 export function worldOption(description: string): Option {
-  return new Option('--world <world>', description).choices(worldNames);
+  return new Option('--world <world>', description).choices(startedWorldNames);
+}
+
+export function attachOption(): Option {
+  return new Option('--attach <file>', 'test the running cluster that this YAML file describes, instead of starting one');
 }
 
 /** The options of `run` and `sim` that decide what is run. */
@@ -36,6 +40,8 @@ export interface SubjectFlags {
   readonly upgradeTo?: string;
   readonly isolation?: string;
   readonly explore?: ExploreStrategy;
+  /** Only `run` and `doctor` have it. */
+  readonly attach?: string;
 }
 
 export const strategies: readonly ExploreStrategy[] = ['random', 'swarm', 'pct', 'deep'];
@@ -50,7 +56,7 @@ export const knownOption: Option = repeatable(
   'findings to accept: a YAML file with the key `known`, or one entry in braces',
 );
 
-/** One for each field of `SubjectFlags`. A command that repeats runs has them in this order. */
+/** One for each field of `SubjectFlags` but `attach`. A command that repeats runs has them in this order. */
 export const subjectOptions: readonly Option[] = [
   new Option(
     '--system <name|file>',

@@ -48,6 +48,7 @@ import {
 import { readCampaigns } from '../../store/index.ts';
 import { isPlanFile, namesPlans, parseSeeds, type SuiteEntry } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
+import { attachmentOf, chosenWorld } from './attach.ts';
 import { takeName } from './entry-names.ts';
 import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
 import { narrowedTo, narrowsToOne, onlyScenarioOf, selectionForScenarios, splitPlanByScenario } from './scenario-entries.ts';
@@ -91,7 +92,8 @@ const QUIET_RUNS_MAX = 2000;
 
 /** `paths`: a suite, or stored plans and folders of them. None: the built-in suite. */
 export async function planCampaign(paths: readonly string[], flags: RunFlags, environment: NodeEnvironment): Promise<PlannedCampaign> {
-  const { world: wanted = 'local', shard } = flags;
+  const { shard } = flags;
+  const wanted = chosenWorld(flags) ?? 'local';
   if (flags.keepRunning === true && !worldNamed(wanted).realProcesses)
     throw badInput('nothing-to-keep', '--keep-running: a simulated cluster has no processes that could keep running');
   requireRealJobs(flags, wanted);
@@ -102,7 +104,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const arePlans = another !== undefined || paths.some(namesPlans);
   const subject = arePlans ? subjectOfPlans(paths) : await subjectWithPlans(suite, flags, wanted);
   if (subject.entries.length === 0) requireUnchangedPlans(flags, entryFlags);
-  const world = worldOf(subject, flags.world);
+  const world = worldOf(subject, chosenWorld(flags));
   await enterWorld(world);
   const stored = await storedEntries(subject, flags);
   const ofSuite = flags.updateBaseline === true ? subject.entries : markOldBaselines(subject.entries, subject.systems, flags, world);
@@ -189,7 +191,7 @@ function* furtherRuns(
   const rounds = searched.length === 0 ? 0 : (RUNS_MAX - first.length) / searched.length;
   for (let round = 1; round <= rounds; round += 1) {
     for (const { entry, seed } of searched) {
-      const goesDeeper = hasScenarios(entry) && flags.explore === undefined && onlyScenarioOf(entry) === undefined;
+      const goesDeeper = hasScenarios(entry) && (flags.explore ?? flags.attach) === undefined && onlyScenarioOf(entry) === undefined;
       yield runOf(goesDeeper ? { entry, seed: deepSeedOf(seed, round, world), explore: 'deep' } : { entry, seed: seed + round });
     }
   }
@@ -365,7 +367,7 @@ async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign>
   // Only a scenario can be repeated for another time than the plan has.
   requireUnchangedPlans(scenario === undefined ? flags : others, [...selectionFlags, ...entryFlags]);
   const limitMs = timeLimit === undefined ? undefined : parsePositiveDuration(timeLimit, '--time-limit');
-  const { plan: read, systems } = await readPlan(file, flags.world);
+  const { plan: read, systems } = await readPlan(file, flags.world, '', attachmentOf(flags));
   requireRealJobs(flags, flags.world ?? read.world);
   await enterWorld(flags.world ?? read.world);
   if (read.build !== buildId()) process.stderr.write(`faultline: ${file} was made by build ${read.build}; this is ${buildId()}\n`);

@@ -1,4 +1,5 @@
 /** Stored plans in a campaign of `run`. Each becomes an entry with one seed, so that it is selected, sharded and gated like any other. */
+
 import { basename, dirname, parse, resolve } from 'node:path';
 import { movePlan } from '../../campaign/index.ts';
 import {
@@ -16,6 +17,7 @@ import { buildId, builtInSystems, type Expansion, resolvePlan } from '../../run/
 import { findPlanFiles, type Problem, portablePlan, type SuiteEntry, type SuitePlans } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
 import { reportLeftOut } from '../output/run-view.ts';
+import { attachmentOf } from './attach.ts';
 import { takeName } from './entry-names.ts';
 import type { RunFlags } from './options.ts';
 import { knownOf, readPlan, type Subject, splitList, subjectArguments } from './subject.ts';
@@ -46,7 +48,8 @@ export async function storedEntries(subject: Subject, flags: RunFlags): Promise<
   if (plans === undefined) return [];
   const files = new Map(plans.files.map((file) => [resolve(file), file]));
   const read = [];
-  for (const file of files.values()) read.push({ file, ...(await readPlan(file, flags.world, dirname(subject.file ?? ''))) });
+  for (const file of files.values())
+    read.push({ file, ...(await readPlan(file, flags.world, dirname(subject.file ?? ''), attachmentOf(flags))) });
   await enterWorld(...read.map(({ plan }) => flags.world ?? plan.world));
   const ignored = optionsThatChangePlans(flags);
   if (ignored.length > 0) process.stderr.write(`faultline: the suite's plans run unchanged, without ${ignored.join(', ')}\n`);

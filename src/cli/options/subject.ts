@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Fixed } from '../../campaign/index.ts';
 import {
+  type Attachment,
   badInput,
   defaultWorkloadOf,
   defined,
@@ -25,6 +26,7 @@ import {
 import { describeUnmet, faultUnavailable, type UnmetNeed, unmetNeed } from '../../nemesis/index.ts';
 import { quote } from '../../report/index.ts';
 import {
+  attachedSystems,
   builtInSystems,
   checkersFor,
   checkersOf,
@@ -33,6 +35,7 @@ import {
   faultSupport,
   impossibleFaults,
   needsSeparateAddresses,
+  notAttached,
   type OpenedSystems,
   type Overrides,
   openSystems,
@@ -62,6 +65,7 @@ import {
   suiteFaultError,
   systemsOfSuite,
 } from '../../suite/index.ts';
+import { attachmentOf } from './attach.ts';
 import { defaultSuite, withDefaultFaults, withOpenDefaults, withSuitableFaults } from './default-suite.ts';
 import { findingNamesOf } from './finding-names.ts';
 import { type SubjectFlags, subjectOptions } from './options.ts';
@@ -110,7 +114,7 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
     const found = findSystem(systems, system ?? entry.system);
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
-    const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
+    const fewer = isChosen || opened.attachment !== undefined || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
     const isShipped = suite !== given;
     const isBuiltIn =
       suite === undefined || (isShipped && (scenarios !== undefined || suite === defaultSuite(system ?? entry.system, systems)));
@@ -165,7 +169,13 @@ async function openSubject(
   const system = flags.system === undefined ? undefined : await systemNamed(flags.system);
   const ofOption = system?.from === undefined ? [] : [system.from];
   const names = [...(system === undefined ? [] : [system.name]), ...(suite === undefined ? [] : systemsOfSuite(suite))];
-  return { system, opened: await openSystems([...ofOption, ...(suite === undefined ? [] : modulesOfSuite(suite))], names) };
+  const attachment = attachmentOf(flags);
+  const opened = await openSystems([...ofOption, ...(suite === undefined ? [] : modulesOfSuite(suite))], names);
+  return { system, opened: withAttachment(opened, attachment) };
+}
+
+function withAttachment(opened: OpenedSystems, attachment: Attachment | undefined): OpenedSystems {
+  return attachment === undefined ? opened : { ...opened, attachment, systems: attachedSystems(opened.systems, attachment) };
 }
 
 /** What the user has fixed, with options or in a suite; it is never drawn. All settings of the built-in suite may be drawn. */
@@ -183,7 +193,7 @@ export function sameArguments(
   flags: SubjectFlags,
   more: readonly (readonly [string, string | number | undefined])[],
 ): string {
-  const options = [...subjectArguments(flags), ...more].flatMap(([name, value]) =>
+  const options = [...subjectArguments(flags), ['--attach', flags.attach], ...more].flatMap(([name, value]) =>
     value === undefined ? [] : [String(value).startsWith('-') ? `${name}=${quote(String(value))}` : `${name} ${quote(String(value))}`],
   );
   return [...[suite ?? []].flat().map((path) => quote(path)), ...options].join(' ');
@@ -270,7 +280,10 @@ function requireRandomFaults(names: readonly string[], { faultKinds: known, scen
 const noModules: OpenedSystems = { systems: builtInSystems, failures: new Map() };
 
 /** Everything that a suite or a plan can name with the systems in `used`, by name or path. Default: all, which loads them all. */
-export function knownNames({ systems, failures }: OpenedSystems = noModules, used: Iterable<string> = systems.keys()): KnownNames {
+export function knownNames(
+  { systems, failures, attachment }: OpenedSystems = noModules,
+  used: Iterable<string> = systems.keys(),
+): KnownNames {
   const modules = new Map<string, KnownModule>();
   for (const from of systems.keys()) {
     if (builtInSystems.has(from)) continue;
@@ -302,6 +315,7 @@ export function knownNames({ systems, failures }: OpenedSystems = noModules, use
     roles: (name) => systems.get(name)?.services.flatMap(({ layout }) => layout.targets) ?? [],
     scenarios: (name) => (systems.has(name) ? scenarioNamesOf(systemOf(systems, { name })) : undefined),
     modules,
+    ...(attachment && { nodes: Object.keys(attachment.nodes) }),
     findingNames: findingNamesOf(keys.flatMap((key) => systems.get(key) ?? [])),
   };
 }
@@ -316,17 +330,27 @@ interface RunnablePlan {
  * Reads a plan to run. Unknown names and impossible faults are errors that contain their position. `world`: where the plan will run, if not
  * in its own world. `suiteFolder` stands for the plan's working folder if the system is found only from there.
  */
-export async function readPlan(file: string, world?: WorldName, suiteFolder = ''): Promise<RunnablePlan> {
+export async function readPlan(file: string, world?: WorldName, suiteFolder = '', attachment?: Attachment): Promise<RunnablePlan> {
   const storedText = readPlanText(file);
-  const { name, from: stored } = parsePlan(storedText, file).system;
+  const unchecked = parsePlan(storedText, file);
+  requireSameWorld(unchecked, attachment, file);
+  const { name, from: stored } = unchecked.system;
   const isBesideSuite = stored !== undefined && !existsSync(stored) && existsSync(resolve(suiteFolder, stored));
   const from = isBesideSuite ? moduleFrom(suiteFolder, stored) : stored;
   // Changing the text keeps the lines that an error names.
   const text = isBesideSuite ? storedText.replace(JSON.stringify(stored), () => JSON.stringify(from)) : storedText;
-  const opened = await openSystems(from === undefined ? [] : [from], [name]);
+  const opened = withAttachment(await openSystems(from === undefined ? [] : [from], [name]), attachment);
   const plan = localPlan(parsePlan(text, file, knownNames(opened, [from ?? name])), resolve(isBesideSuite ? suiteFolder : ''));
   requirePossiblePlan(plan, text, file, opened.systems, world);
   return { plan, systems: opened.systems };
+}
+
+/** A plan never attaches by itself. And the faults and checkers of any other plan need nodes that Faultline starts. */
+function requireSameWorld({ world }: Plan, attachment: Attachment | undefined, file: string): void {
+  const { startsNodes } = worldNamed(world);
+  if (!startsNodes && attachment === undefined) throw notAttached(file);
+  if (startsNodes && attachment !== undefined)
+    throw badInput('not-attachable', `--attach: expected the plan of an attached run, got one for the world ${world}`, { file });
 }
 
 /**
@@ -337,9 +361,10 @@ export async function readPlan(file: string, world?: WorldName, suiteFolder = ''
 export function requirePossibleFaults(
   { entries, systems, file }: Subject,
   selected: readonly SuiteEntry[],
-  { nemesis }: { readonly nemesis?: string },
+  flags: Pick<SubjectFlags, 'nemesis' | 'attach'>,
   world: WorldName,
 ): void {
+  const { nemesis } = flags;
   const names = new Set(selected.map(({ name }) => name));
   const found = entries.flatMap((entry, i) =>
     names.has(entry.name)
@@ -353,7 +378,10 @@ export function requirePossibleFaults(
   const [first] = found;
   if (first === undefined) return;
   if (nemesis !== undefined) throw badInput(first.code, `--nemesis: ${first.message}`);
-  const error = file === undefined ? undefined : suiteFaultError(file, knownNames({ systems, failures: new Map() }), found);
+  const error =
+    file === undefined
+      ? undefined
+      : suiteFaultError(file, knownNames({ systems, failures: new Map(), attachment: attachmentOf(flags) }), found);
   throw error ?? badInput(first.code, `${first.name}: fault ${first.fault + 1}: ${first.message}`);
 }
 

@@ -172,7 +172,8 @@ function describeSubject(plan: Plan, faults: string): string {
   const { nodes, name, services } = plan.system;
   const parts = services?.map((each) => `${each.nodes.length} ${each.name}`).join(', ');
   const cluster = parts === undefined ? plural(nodes.length, `${name} node`) : `${name} (${parts})`;
-  const world = worldNamed(plan.world).realProcesses ? '' : ', simulated';
+  const { realProcesses, startsNodes } = worldNamed(plan.world);
+  const world = realProcesses && startsNodes ? '' : `, ${plan.world}`;
   return `${cluster}${bug}, workload ${plan.workload.name}, ${faults}${world}`;
 }
 

@@ -3,8 +3,18 @@
  * process group do not reach it. It reads a pipe that only the controller holds open. If the pipe ends without the message `done`, the
  * controller has ended early, for whatever reason, and the guard cleans up what it left behind. The guard always ends after the pipe.
  */
+
 import { writeSync } from 'node:fs';
-import { cleanUp, GUARD_READY_LINE, type GuardMessage, type LeftBehind } from './guard.ts';
+import {
+  cleanUp,
+  GUARD_FROZEN_LINE,
+  GUARD_HELD_LINE,
+  GUARD_READY_LINE,
+  type GuardMessage,
+  type LeftBehind,
+  undoForFrozen,
+} from './guard.ts';
+import { GuardedTarget, holdName } from './guarded-target.ts';
 import { SharedMemory } from './shared-memory.ts';
 
 const left: LeftBehind = {
@@ -14,6 +24,7 @@ const left: LeftBehind = {
   processes: new Map(),
   folders: new Set(),
   sharedMemory: new SharedMemory(),
+  target: new GuardedTarget(),
 };
 let orderly = false;
 let ended = false;
@@ -30,15 +41,21 @@ process.stdin.on('data', (chunk: string) => {
 });
 process.stdin.on('end', end);
 process.stdin.on('error', end);
+left.target.watch(() => {
+  say(GUARD_FROZEN_LINE);
+  void undoForFrozen(left);
+});
 
 function take(message: GuardMessage): void {
+  left.target.beat();
   switch (message.type) {
     case 'guard':
       left.runId = message.runId;
       left.runFolder = message.runFolder;
       left.isTemporary = message.isTemporary;
       for (const folder of message.folders) left.folders.add(folder);
-      sayReady();
+      if (message.holds === undefined) say(GUARD_READY_LINE);
+      else void holdName(message.holds).then((isHeld) => say(isHeld ? GUARD_READY_LINE : GUARD_HELD_LINE));
       break;
     case 'spawned':
       left.processes.set(message.pid, message.startTime);
@@ -52,6 +69,17 @@ function take(message: GuardMessage): void {
     case 'segment':
       left.sharedMemory.add(message.segment);
       break;
+    case 'transport':
+      left.target.transports.push(message);
+      break;
+    case 'undo':
+      left.target.undos.set(message.id, message);
+      break;
+    case 'undone':
+      left.target.undos.delete(message.id);
+      break;
+    case 'beat':
+      break;
     case 'done':
       orderly = true;
       break;
@@ -60,9 +88,9 @@ function take(message: GuardMessage): void {
   }
 }
 
-function sayReady(): void {
+function say(line: string): void {
   try {
-    writeSync(1, GUARD_READY_LINE);
+    writeSync(1, line);
   } catch {
     // The controller has already ended. The end of the pipe starts the clean-up.
   }

@@ -6,11 +6,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Deadline, FaultlineError, packageUrl } from '../../core/index.ts';
 import { processClock } from './clock.ts';
+import { BEAT_MS, type GuardedTarget, type Undo } from './guarded-target.ts';
 import { outsideWorkOf } from './node-user.ts';
 import { loadExeca } from './process.ts';
-import { type FirstProcess, treeOfRun } from './process-tree.ts';
-import { mountsBelow } from './procfs.ts';
+import { type FirstProcess, ProcessTree, treeOfRun } from './process-tree.ts';
+import { mountsBelow, readStartTime } from './procfs.ts';
 import type { Segment, SharedMemory } from './shared-memory.ts';
+import type { ShellCommand } from './shell-command.ts';
 
 /** The controller's interface to the guard of its run. */
 export interface Guard {
@@ -21,12 +23,25 @@ export interface Guard {
   folder(path: string): void;
   /** Adds shared memory that a node has created. */
   segment(segment: Segment): void;
+  /** Adds the program that leads to a host of an attached cluster. */
+  transport(pid: number): void;
+  /** The guard runs this command if the controller dies or freezes, until the returned function is called. */
+  undoLater(title: string, command: ShellCommand): () => void;
   /** The run was closed normally, so the guard ends and cleans up nothing. Calls back when it has ended. */
   done(ended: () => void): void;
 }
 
 /** For a run in a sandbox, whose owner ends its processes and removes its files. */
-export const noGuard: Guard = { pid: 0, spawned() {}, ended() {}, folder() {}, segment() {}, done: (ended) => ended() };
+export const noGuard: Guard = {
+  pid: 0,
+  spawned() {},
+  ended() {},
+  folder() {},
+  segment() {},
+  transport() {},
+  undoLater: () => () => {},
+  done: (ended) => ended(),
+};
 
 interface GuardOptions {
   readonly runId: string;
@@ -36,9 +51,15 @@ interface GuardOptions {
   readonly isTemporary?: boolean;
   /** Temporary folders inside `runFolder`. The guard removes them if the controller cannot. */
   readonly folders: readonly string[];
+  /** The name of an attached cluster that no other guard on this machine may hold. The error then has the code `targetHeld`. */
+  readonly holds?: string;
+  /** Called if the guard has taken the controller for frozen, and has run the commands of `undoLater`. */
+  readonly frozen?: () => void;
   /** Path of the guard program. Default: the built one. */
   readonly program?: string;
 }
+
+export const targetHeld = 'target-held';
 
 const GUARD_READY_MAX_MS = 10_000;
 const GUARD_END_MAX_MS = 5_000;
@@ -63,6 +84,7 @@ export function startGuard(options: GuardOptions, done: (error: Error | undefine
   let output = '';
   let onEnd: (() => void) | undefined;
   let ended = false;
+  let undoCount = 0;
 
   const answer = (error?: Error): void => {
     if (answered) return;
@@ -83,6 +105,17 @@ export function startGuard(options: GuardOptions, done: (error: Error | undefine
     ended: (node) => send({ type: 'ended', pid: node }),
     folder: (folder) => send({ type: 'folder', folder }),
     segment: (segment) => send({ type: 'segment', segment }),
+    transport: (transport) => send({ type: 'transport', pid: transport, startTime: readStartTime(transport) ?? null }),
+    undoLater(title, command) {
+      undoCount += 1;
+      const id = undoCount;
+      send({ type: 'undo', id, title, command: { environment: process.env, ...command } });
+      const beats = setInterval(send, BEAT_MS, { type: 'beat' }).unref();
+      return () => {
+        clearInterval(beats);
+        send({ type: 'undone', id });
+      };
+    },
     done(whenEnded) {
       if (ended) return whenEnded();
       const timeout = setTimeout(() => child.kill('SIGKILL'), GUARD_END_MAX_MS);
@@ -101,14 +134,16 @@ export function startGuard(options: GuardOptions, done: (error: Error | undefine
   child.stdout.on('data', (chunk: string) => {
     output += chunk;
     if (output.includes(GUARD_READY_LINE)) answer();
+    if (output.includes(GUARD_HELD_LINE)) answer(new FaultlineError(targetHeld, `Another run holds ${options.holds}.`));
+    if (output.includes(GUARD_FROZEN_LINE)) options.frozen?.();
   });
   child.then((result) => {
     ended = true;
     answer(notReady(program, result.originalMessage ?? `its end with exit code ${result.exitCode}`));
     onEnd?.();
   }, answer);
-  const { runId, runFolder, isTemporary = false, folders } = options;
-  send({ type: 'guard', runId, runFolder, isTemporary, folders });
+  const { runId, runFolder, isTemporary = false, folders, holds } = options;
+  send({ type: 'guard', runId, runFolder, isTemporary, folders, holds });
 }
 
 /** PATH is enough to run `node`. The guard gets no other variable of the controller. */
@@ -134,18 +169,26 @@ export type GuardMessage =
       readonly runFolder: string;
       readonly isTemporary: boolean;
       readonly folders: readonly string[];
+      readonly holds?: string | undefined;
     }
   /** `startTime` is null if there is no /proc. */
-  | { readonly type: 'spawned'; readonly pid: number; readonly startTime: string | null }
+  | { readonly type: 'spawned' | 'transport'; readonly pid: number; readonly startTime: string | null }
   | { readonly type: 'ended'; readonly pid: number }
   /** Adds a temporary folder. */
   | { readonly type: 'folder'; readonly folder: string }
   | { readonly type: 'segment'; readonly segment: Segment }
+  | ({ readonly type: 'undo'; readonly id: number } & Undo)
+  | { readonly type: 'undone'; readonly id: number }
+  | { readonly type: 'beat' }
   /** The run was closed normally: nothing is left to clean up. */
   | { readonly type: 'done' };
 
 /** The guard prints this line once, when it has read the first message and is ready. */
 export const GUARD_READY_LINE = '{"guarding":true}\n';
+/** In its place, if another guard holds the name. */
+export const GUARD_HELD_LINE = '{"held":true}\n';
+/** Before the guard undoes the commands of a frozen controller. */
+export const GUARD_FROZEN_LINE = '{"frozen":true}\n';
 
 /** A new process shows its parent's environment for a moment, so one empty scan proves nothing. Two empty scans with this pause do. */
 const SCAN_AGAIN_AFTER_MS = 100;
@@ -162,6 +205,7 @@ export interface LeftBehind {
   readonly processes: Map<number, string | null>;
   readonly folders: Set<string>;
   readonly sharedMemory: SharedMemory;
+  readonly target: GuardedTarget;
 }
 
 /**
@@ -172,11 +216,21 @@ export async function cleanUp(left: LeftBehind): Promise<void> {
   const killed = new Set<number>();
   const firsts = [...left.processes].map(([pid, startTime]) => ({ pid, startTime }));
   const swept = await sweepRun(left.runId, left.sharedMemory, firsts, (pid) => killed.add(pid));
+  left.target.killTransports();
+  const undone = await left.target.undoAll();
   const removed = [...left.folders].filter((folder) => removeInside(left.runFolder, folder));
   for (const folder of [publicFolderOf(left.runId), outsideWorkOf(left.runId)]) removeInside('/tmp', folder);
   if (left.isTemporary) return rmSync(left.runFolder, { recursive: true, force: true });
   const survivors = swept.length === 0 ? '' : ` Not ended within ${SWEEP_MAX_MS} ms: ${swept.join(', ')}.`;
-  report(left.runFolder, `The controller ended without closing the run. Killed: ${list(killed)}. Removed: ${list(removed)}.${survivors}`);
+  const summary = `The controller ended without closing the run. Killed: ${list(killed)}. Removed: ${list(removed)}.${survivors}`;
+  report(left.runFolder, [summary, ...undone].join(' '));
+}
+
+/** A `begin` that still runs must not take effect after its `end`. An attached run has spawned no other process than such commands. */
+export async function undoForFrozen({ processes, target, runFolder }: LeftBehind): Promise<void> {
+  const firsts = [...processes].map(([pid, startTime]) => ({ pid, startTime }));
+  new ProcessTree(firsts, () => false).signal('SIGKILL');
+  report(runFolder, ['The controller stood still.', ...(await target.undoAll())].join(' '));
 }
 
 /** A temporary folder of the run that every user can reach, unlike TMPDIR or the results folder. */

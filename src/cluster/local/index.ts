@@ -10,19 +10,24 @@ export {
   readServiceCredentials,
   type ServiceCredentials,
 } from '../../network/index.ts';
-export { processClock } from './clock.ts';
+export { createLocalClock, type LocalClock, processClock } from './clock.ts';
 export { usableCores } from './cores.ts';
 export { watchCpuWaits } from './cpu-waits.ts';
-export { callBack } from './drive.ts';
-export { removeInside, startGuard } from './guard.ts';
+export { callBack, createDrive, type Drive } from './drive.ts';
+export { type Guard, removeInside, startGuard, sweepRun, targetHeld } from './guard.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
-export { readLastLines } from './log-file.ts';
+export { openLogPart, readLastLines } from './log-file.ts';
+export { LogLines } from './log-pipe.ts';
 export type { PortLink } from './machines.ts';
 export { CONTAINER_FAILED, type Container, type Machines, type MachinesOptions, type Wiring } from './machines.ts';
+export { controlCall, createModuleCalls, type ModuleCall, type ModuleCalls } from './module-calls.ts';
 export { canSetClocks } from './node-clocks.ts';
 export type { KeptCluster, NodeSecrets } from './node-context.ts';
+export { Outages } from './outages.ts';
 export { chooseDiskMethod, type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
+export { createPortPool } from './ports.ts';
 export { findProgram, readVersion } from './process.ts';
+export { RUN_VARIABLE } from './process-tree.ts';
 export {
   connectionsIn,
   loadConnections,
@@ -34,6 +39,9 @@ export {
   readTicksOfMachine,
   unixSocketsAround,
 } from './procfs.ts';
+export { openProxies, type Proxies } from './proxies.ts';
+export { notAnswered, type ProbeResult, probeNode, readyBound } from './readiness.ts';
+export type { RealCluster } from './real-cluster.ts';
 export {
   diskSpace,
   findFullImage,
@@ -44,3 +52,5 @@ export {
   resourceNamedIn,
   watchKernelLimits,
 } from './resources.ts';
+export { SharedMemory } from './shared-memory.ts';
+export { describeFailure, followShellCommand, runShellCommand, type ShellCommand, type ShellResult } from './shell-command.ts';

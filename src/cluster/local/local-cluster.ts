@@ -16,13 +16,13 @@ import {
   type UsedImage,
 } from '../../core/index.ts';
 import type { Disks, Processes } from '../capabilities.ts';
-import { type Cluster, isRefusal, refusedNow, unknownNode } from '../cluster.ts';
+import { type Cluster, unknownNode } from '../cluster.ts';
 import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } from './cluster-parts.ts';
 import { callBack } from './drive.ts';
 import { noGuard, startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
 import type { PortLink } from './machines.ts';
-import { createModuleCalls, type ModuleCalls } from './module-calls.ts';
+import { controlCall, createModuleCalls, type ModuleCalls } from './module-calls.ts';
 import { NodeContainers, whyNoCrash } from './node-containers.ts';
 import { type NodeContext, prepareCommand, spawnOptionsOf } from './node-context.ts';
 import { notRestoredCode } from './node-disks.ts';
@@ -31,22 +31,18 @@ import { realCapabilities, requirePlatform } from './platform.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
 import { dialledPorts, findHolder, readProcesses } from './procfs.ts';
 import { openProxies, type Proxies } from './proxies.ts';
-import { probeNode, readyBound, statusOf } from './readiness.ts';
+import { notAnswered, probeNode, readyBound } from './readiness.ts';
+import type { RealCluster } from './real-cluster.ts';
 import { identifyProgram } from './running-program.ts';
 import { WrittenData } from './written-data.ts';
-
-/** The function of a fault may have to wait for nodes that other faults hold down, so it gets this multiple of `readyTimeoutMs`. */
-const CONTROL_TIMEOUT_FACTOR = 6;
 
 /** A program is in a crash loop if it has failed this often, and has never since its first failure run for `LASTING_MS`. */
 const CRASH_LOOP_FAILURES_MIN = 3;
 const LASTING_MS: Ms = 5000;
 
-export interface LocalCluster extends Cluster {
+export interface LocalCluster extends RealCluster {
   readonly processes: Processes;
   readonly disks: Disks;
-  /** CLOCK_MONOTONIC in milliseconds when `clock` is zero. It converts trace times to times of `clock`. */
-  readonly monotonicStartMs: number;
   /** The ports of the node's current process, without proxies. Undefined unless the node is up or paused. */
   ports(node: NodeId): Required<Listening> | undefined;
   /** How clients must talk to the ports of this node. */
@@ -55,22 +51,14 @@ export interface LocalCluster extends Cluster {
   bypasses(): Promise<Link[]>;
   /** Connections to ports of containers that nothing declares. Only partitions strike them. */
   undeclaredLinks(protocol: 'tcp' | 'unix'): Promise<PortLink[]>;
-  /** Undefined while the node may run. */
-  outageOf(node: NodeId): Outage | undefined;
-  /** When this line of the node's log, counted from 1, was written. Undefined if that is not known. */
-  logTimeOf(node: NodeId, line: number): Ms | undefined;
   /** Undefined if no node has run an image. */
   images(): UsedImage[] | undefined;
-  /** Sentences about what the verdict does not show: programs that were started again, and what faults have missed. */
-  remarks(): string[];
   /** See `RunSummary`. */
   restarts(): Record<NodeId, number> | undefined;
   /** By node: the folders in which it wrote, and which its last power cut did not reach. */
   unstruckFolders(): ReadonlyMap<NodeId, readonly string[]>;
   /** A worker that has failed again and again up to now. No probe shows that, because a worker is ready at once. */
   workerInCrashLoop(): NodeId | undefined;
-  /** Set if the nodes' disks have stopped working although no fault asked for that. */
-  diskFailure(): Error | undefined;
 }
 
 /** A cluster whose proxies are open. */
@@ -306,6 +294,8 @@ function clusterOf(open: OpenCluster): LocalCluster {
     bypasses: () => bypassesOf(open),
     undeclaredLinks: (protocol) => open.containers.undeclaredLinks(protocol),
     outageOf: (node) => open.outages.of(node),
+    explainMissedProcess: (node) =>
+      `A process that serves for ${node} is no descendant of its command, so kills, pauses and power cuts miss it. Let \`launch\` start the server itself, not through Docker, systemd or ssh.`,
     logTimeOf: (node, line) => open.outputs.of(node).lines?.timeOf(line),
     observe(observer) {
       observers.add(observer);
@@ -340,13 +330,7 @@ function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: Ope
         drive.bound(done),
       );
     },
-    control({ name, config, timeoutMs, act }, done) {
-      const answer = drive.bound(done);
-      const bound = timeoutMs === undefined ? readyBound(readyTimeoutMs, CONTROL_TIMEOUT_FACTOR) : { ms: timeoutMs };
-      calls.call({ name, config, bound, act: async (running) => (await act(running)) ?? null }, (error, result) =>
-        answer(error !== undefined && isRefusal(statusOf(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
-      );
-    },
+    control: (control, done) => controlCall(calls.call, readyTimeoutMs, control, drive.bound(done)),
   };
 }
 
@@ -596,10 +580,6 @@ function withAbility(open: OpenCluster, kind: string, answer: Done, act: () => v
 
 function alreadyDown(node: NodeId): FaultlineError {
   return new FaultlineError('node-down', `A power-cut affects running nodes, but ${node} is down.`);
-}
-
-function notAnswered(code: string, node: NodeId, got: string): FaultlineError {
-  return new FaultlineError(code, `Expected an answer of ${node}; got: ${got}. Its log may show why.`, { cause: got });
 }
 
 function isClosed(): FaultlineError {

@@ -6,6 +6,7 @@ import { resolved } from '../../system/test-resolve.ts';
 import { deadline } from '../../test-wait.ts';
 import type { LateStart, NodeDeath } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
+import { noGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
 import { openNodeOutputs } from './log-file.ts';
 import { findProcessesOfRun } from './process-tree.ts';
@@ -209,6 +210,7 @@ function context(changes: Partial<Parameters<typeof createLocalNode>[1]>): Param
     readyTimeoutMs: deadline.timeout,
     clock,
     guard: {
+      ...noGuard,
       pid: 0,
       spawned: (pid, startTime) => guardCalls.push(`spawned ${pid} ${startTime}`),
       ended: (pid) => guardCalls.push(`ended ${pid}`),

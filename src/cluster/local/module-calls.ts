@@ -1,4 +1,5 @@
 /** Calls the functions of a system that work on the cluster for a while: `setUp`, `bootstrap`, and faults with `control`. */
+
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
@@ -16,11 +17,15 @@ import {
   toError,
   withinBound,
 } from '../../core/index.ts';
-import { tooLate } from '../cluster.ts';
+import { type Cluster, type ControlCall, isRefusal, refusedNow, tooLate } from '../cluster.ts';
 import type { Guard } from './guard.ts';
 import { openGrowingFile } from './log-file.ts';
 import type { Machines } from './machines.ts';
 import { type NodeProcess, type ProcessExit, type SpawnOptions, spawnProcess } from './process.ts';
+import { readyBound, statusOf } from './readiness.ts';
+
+/** The function of a fault may have to wait for nodes that other faults hold down, so it gets this multiple of `readyTimeoutMs`. */
+const CONTROL_TIMEOUT_FACTOR = 6;
 
 const UP_POLL_MS: Ms = 10;
 /** More output of a command is only in the log. */
@@ -142,6 +147,19 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
     const failedNode = { node, what, ...log, logFile: process.shownLogFile };
     throw new FaultlineError('command-failed', [`${node} ${what}.`, ...log.lastLines].join('\n  '), { failedNode });
   }
+}
+
+/** `Cluster.control` on real processes. */
+export function controlCall(
+  call: ModuleCalls['call'],
+  readyTimeoutMs: Ms,
+  { name, config, timeoutMs, act }: ControlCall,
+  done: Parameters<NonNullable<Cluster['control']>>[1],
+): void {
+  const bound = timeoutMs === undefined ? readyBound(readyTimeoutMs, CONTROL_TIMEOUT_FACTOR) : { ms: timeoutMs };
+  call({ name, config, bound, act: async (running) => (await act(running)) ?? null }, (error, result) =>
+    done(error !== undefined && isRefusal(statusOf(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
+  );
 }
 
 function hold(machines: Machines, node: NodeId, command: NodeCommand): Promise<() => void> {

@@ -8,6 +8,7 @@ import { resolved } from '../../system/test-resolve.ts';
 import { deadline } from '../../test-wait.ts';
 import type { NodeDeath } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
+import { noGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
 import { openNodeOutputs } from './log-file.ts';
 import { createPortPool } from './ports.ts';
@@ -172,7 +173,7 @@ function openNode(readyTimeoutMs = deadline.timeout, by = clock): LocalNode {
     workFolder: join(runFolder, 'work'),
     readyTimeoutMs,
     clock: by,
-    guard: { pid: 0, spawned: () => spawned(), ended: () => {}, folder: () => {}, segment: () => {}, done: (ended) => ended() },
+    guard: { ...noGuard, pid: 0, spawned: () => spawned(), ended: () => {}, folder: () => {}, segment: () => {}, done: (ended) => ended() },
     peers: () => ({}),
     addresses: () => ({}),
     sidecars: () => ({}),

@@ -66,6 +66,8 @@ interface ProxiesOptions {
   readonly table: LinkTable;
   readonly portPool: PortPool;
   readonly machines?: Machines | undefined;
+  /** For nodes on other hosts. Default: 127.0.0.1. */
+  hostOf?(node: NodeId): string | undefined;
   /** Called when bytes of the node for this thread arrive, unless they may have waited for a full buffer. */
   heard(thread: ThreadId, node: NodeId): void;
   /** The current ports of the node. Undefined while it is not ready. */
@@ -354,7 +356,7 @@ function createListeners(portPool: PortPool) {
 function targetOf(options: ProxiesOptions, dialler: Endpoint, node: NodeId, door?: Pick<Door, 'sidecar'>): Address | undefined {
   const { ports, peerPort, sidecarPort, machines } = options;
   const port = door === undefined ? ports(node)?.client : door.sidecar === undefined ? peerPort(node) : sidecarPort(node, door.sidecar);
-  return port === undefined ? undefined : (machines?.route(dialler, node, port) ?? { host: LOOPBACK, port });
+  return port === undefined ? undefined : (machines?.route(dialler, node, port) ?? { host: options.hostOf?.(node) ?? LOOPBACK, port });
 }
 
 type Gate = Pick<Listener, 'setRefusing' | 'close'>;

@@ -5,6 +5,7 @@ import {
   type Bound,
   type Clock,
   Deadline,
+  defined,
   describeExit,
   errorCode,
   explainLog,
@@ -227,6 +228,7 @@ interface ProbedNode {
   readonly runId: string;
   readonly credentials: Credentials;
   readonly runState?: RunState | undefined;
+  readonly keyPrefix?: string;
   /** Default: 127.0.0.1. */
   readonly host?: string | undefined;
   readonly ports: Required<Listening>;
@@ -237,7 +239,7 @@ interface ProbedNode {
 }
 
 /** `answer`: the node's answer. `reason`: why there is no valid answer. `code`: see `Cluster.ask`. */
-type ProbeResult = { readonly answer: Json } | { readonly reason: string; readonly code?: string };
+export type ProbeResult = { readonly answer: Json } | { readonly reason: string; readonly code?: string };
 
 /**
  * Asks a real process directly, without its links: by HTTP, by a command, or by a function of the system. Calls back once, within the
@@ -296,6 +298,7 @@ async function ask(probe: Probe, node: ProbedNode, signal: AbortSignal): Promise
       programs: node.programs,
       signal,
       state: node.runState ?? {},
+      ...defined({ keyPrefix: node.keyPrefix }),
     });
     return answer === false ? { reason: `${describeProbe(probe, node)} answered false` } : { answer: answer ?? null };
   }
@@ -310,11 +313,13 @@ function sendRequest(
   const { method, path, headers, body } = request;
   const payload = body === undefined ? undefined : JSON.stringify(body);
   return new Promise((resolve, reject) => {
-    const { ca } = credentials;
+    const { ca, certifiedHost } = credentials;
     const sent = (ca === undefined ? httpRequest : httpsRequest)({
       ...{ host, port: ports.status, method, path, signal, agent: false },
       // A node's own address differs from run to run, so its certificate names its host.
-      ...(ca === undefined ? {} : { ca, rejectUnauthorized: true, ...(host === LOOPBACK ? {} : { servername: node }) }),
+      ...(ca === undefined
+        ? {}
+        : { ca, rejectUnauthorized: true, ...(host === LOOPBACK || certifiedHost !== undefined ? {} : { servername: node }) }),
       headers: {
         ...authorizationOf(credentials),
         ...(payload === undefined ? {} : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(payload) }),
@@ -405,4 +410,9 @@ export function createRefusals(node: NodeId, shownLogFile: string, state: () => 
       return new FaultlineError('node-not-ended', `${where}; expected its exit. It hangs inside the kernel: look at the machine's disks.`);
     },
   };
+}
+
+/** The error of `Cluster.ask`. */
+export function notAnswered(code: string, node: NodeId, got: string): FaultlineError {
+  return new FaultlineError(code, `Expected an answer of ${node}; got: ${got}. Its log may show why.`, { cause: got });
 }

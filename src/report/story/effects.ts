@@ -65,8 +65,10 @@ function describeLoss(node: string, { lostBytes, torn }: JsonObject): string {
 }
 
 /** A fault that the system defines has only its actions and answers. */
-function ofOwnFault({ actions, answer = null, answers }: JsonObject): string[] {
+function ofOwnFault({ actions, answer = null, answers, isProven, isUnproven }: JsonObject): string[] {
   return [
+    ...(isProven === true ? ['its proof showed the effect'] : []),
+    ...(isUnproven === true ? ['ran, effect not checked'] : []),
     ...(Array.isArray(actions) && actions.length > 0 ? [actions.join(', then ')] : []),
     ...(answer === null ? [] : [`returned ${readableJson(answer)}`]),
     ...entriesOf(answers).map(([node, value]) => `done for ${node}${value === null ? '' : `, with the answer ${readableJson(value)}`}`),

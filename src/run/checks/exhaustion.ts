@@ -9,10 +9,10 @@ import {
   diskSpace,
   findFullImage,
   findProcessWithoutDescriptors,
-  type LocalCluster,
   looksFull,
   probeDescriptors,
   probeDisk,
+  type RealCluster,
   readLastLines,
   resourceNamedIn,
   watchKernelLimits,
@@ -63,7 +63,7 @@ export class ExhaustionWatch {
     return this.#exhausted !== undefined;
   }
 
-  watch(cluster: LocalCluster): void {
+  watch(cluster: RealCluster): void {
     this.#monotonicStartMs = cluster.monotonicStartMs;
     const sample = (): void => {
       this.#checkDisks(cluster);
@@ -114,8 +114,8 @@ export class ExhaustionWatch {
     this.#end(new FaultlineError('resource-exhausted', `${what}\n${advice}`));
   }
 
-  #checkDisks(cluster: LocalCluster): void {
-    const failure = this.isExhausted ? undefined : cluster.diskFailure();
+  #checkDisks(cluster: RealCluster): void {
+    const failure = this.isExhausted ? undefined : cluster.diskFailure?.();
     if (failure === undefined) return;
     this.#reason = doubts.failedDisks;
     this.#end(failure);

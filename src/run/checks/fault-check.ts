@@ -3,7 +3,7 @@
  * paused, killed or without power, the fault has missed a part of the node. The run is then broken, and what was found since the first such
  * fault proves nothing: a server that survives a power cut acknowledges writes that its disk no longer has.
  */
-import type { LocalCluster } from '../../cluster/local/index.ts';
+import type { RealCluster } from '../../cluster/local/index.ts';
 import {
   type ClientEvent,
   FaultlineError,
@@ -24,7 +24,7 @@ import { type CheckedRun, discount, doubts } from './discount.ts';
 const unanswered: readonly (string | undefined)[] = ['refused', 'timeout', 'reset', 'malformed', 'internal'];
 
 export class FaultCheck {
-  readonly #cluster: LocalCluster;
+  readonly #cluster: RealCluster;
   readonly #concurrency: number;
   readonly #fail: (error: Error) => void;
   /** The open operation of each client thread, and the nodes that have sent something to the thread since its invocation. */
@@ -35,7 +35,7 @@ export class FaultCheck {
   #crashCount = 0;
 
   /** `fail` ends the run. */
-  constructor(cluster: LocalCluster, concurrency: number, fail: (error: Error) => void) {
+  constructor(cluster: RealCluster, concurrency: number, fail: (error: Error) => void) {
     this.#cluster = cluster;
     this.#concurrency = concurrency;
     this.#fail = fail;
@@ -96,7 +96,7 @@ export class FaultCheck {
     const atMs = this.#cluster.clock.now();
     const what = `${node} answered a request that was sent while it was ${how}`;
     const evidence = `${invocation.f}, event ${invocation.index} of the history; ${how} since ${formatDuration(sinceMs)}`;
-    const advice = `A process that serves for ${node} is no descendant of its command, so kills, pauses and power cuts miss it. Let \`launch\` start the server itself, not through Docker, systemd or ssh.`;
+    const advice = this.#cluster.explainMissedProcess(node);
     const error = new FaultlineError('fault-failed', `A fault failed: ${what} (${evidence}).\n${advice}`);
     this.#failed = { error, node, atMs, what };
     // The client thread first finishes with this operation.

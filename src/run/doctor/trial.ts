@@ -1,6 +1,6 @@
 /** What the steps of `doctor` share: the cluster, clients that say why an operation failed, and the report. */
 import type { StartOptions } from '../../cluster/index.ts';
-import type { LocalCluster } from '../../cluster/local/index.ts';
+import type { RealCluster } from '../../cluster/local/index.ts';
 import {
   type Completion,
   type Connection,
@@ -43,7 +43,7 @@ export class Stopped extends Error {}
 
 export class Trial {
   readonly expansion: Expansion;
-  readonly cluster: LocalCluster;
+  readonly cluster: RealCluster;
   readonly report: (step: TriedStep) => void;
   readonly #secrets: Secrets;
   readonly #warnings: string[] = [];
@@ -59,7 +59,7 @@ export class Trial {
   #hasNamedTexts = false;
   #threadCount = 0;
 
-  constructor(expansion: Expansion, cluster: LocalCluster, report: (step: TriedStep) => void, secrets: Secrets) {
+  constructor(expansion: Expansion, cluster: RealCluster, report: (step: TriedStep) => void, secrets: Secrets) {
     this.expansion = expansion;
     this.cluster = cluster;
     this.report = report;

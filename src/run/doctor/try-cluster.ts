@@ -2,7 +2,19 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { clocksOf } from '../../cluster/index.ts';
-import { defined, type Json, type Link, type Ms, type NodeId, nodesForClients, serviceOf, stdioOf, worldNamed } from '../../core/index.ts';
+import type { LocalCluster } from '../../cluster/local/index.ts';
+import {
+  type Attachment,
+  defined,
+  type Json,
+  type Link,
+  type Ms,
+  type NodeId,
+  nodesForClients,
+  serviceOf,
+  stdioOf,
+  worldNamed,
+} from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { startNodes } from '../phases/start-nodes.ts';
 import { divergedServices } from '../phases/statuses.ts';
@@ -12,7 +24,7 @@ import { ACTION_DRAWS_MAX, useActions, useClient, type Written } from './try-ope
 
 const OTHER_LINKS_MS: Ms = 1000;
 
-export async function tryWithoutFaults(trial: Trial): Promise<Written | undefined> {
+export async function tryWithoutFaults(trial: Trial, cluster: LocalCluster): Promise<Written | undefined> {
   // A rule that changes nothing noticeable counts what passes over each link.
   for (const link of trial.pairs) trial.cluster.links.apply(nameOf(link), 0, [{ link, rule: { kind: 'delay', latencyMs: 0.001 } }]);
   await start(trial);
@@ -21,9 +33,24 @@ export async function tryWithoutFaults(trial: Trial): Promise<Written | undefine
   const hasActions = trial.expansion.plan.workload.invariants !== undefined;
   const written = hasActions ? await useActions(trial) : await useClient(trial);
   const latest = await useOtherNodes(trial, written);
-  await findPeers(trial);
+  await findPeers(trial, cluster);
   if (!hasActions) await agree(trial, before);
   return latest;
+}
+
+/** The cluster was opened, so the target has consented and its nodes answer. */
+export async function tryAttached(trial: Trial, { name, pid, reset }: Attachment): Promise<void> {
+  const { plan, system } = trial.expansion;
+  trial.report({ what: `the target consents: its mark says ${name}`, works: true });
+  trial.report({ what: `${trial.nodes.join(', ')} ${trial.nodes.length === 1 ? 'answers' : 'answer'}`, works: true });
+  if (pid !== undefined) trial.report({ what: 'each address leads to the process that `pid` names', works: true });
+  const failed = await trial.call((done) => startNodes(trial.cluster, plan.system, () => trial.options(), done));
+  const what = 'the data of the run is prepared';
+  if (failed !== undefined) trial.stop(what, describeFailure(failed));
+  if ((reset ?? system.services[0].nodes.prepare) !== undefined) trial.report({ what, works: true });
+  const before = (await awaitAgreement(trial)).found;
+  await useClient(trial);
+  await agree(trial, before);
 }
 
 async function start(trial: Trial): Promise<void> {
@@ -71,15 +98,15 @@ async function talkOnOtherPorts(trial: Trial): Promise<boolean> {
   return isStopped;
 }
 
-async function findPeers(trial: Trial): Promise<void> {
+async function findPeers(trial: Trial, cluster: LocalCluster): Promise<void> {
   // Nodes on standard streams have no other way than their links.
   if (trial.pairs.length === 0 || stdioOf(trial.expansion.system) !== undefined) return;
   const hasTraffic = (link: Link): boolean => isUsed(trial, link);
-  await trial.until(async () => trial.pairs.some(hasTraffic) || (await trial.cluster.bypasses()).length > 0);
+  await trial.until(async () => trial.pairs.some(hasTraffic) || (await cluster.bypasses()).length > 0);
   // In many systems, followers never talk to each other.
   await trial.until(() => trial.pairs.every(hasTraffic), OTHER_LINKS_MS);
   const what = 'the nodes reach each other through their links, so that network faults affect them';
-  const [direct] = await trial.cluster.bypasses();
+  const [direct] = await cluster.bypasses();
   if (direct !== undefined) {
     const advice = `${direct.from} has dialled ${direct.to} directly. \`launch\` must tell it other addresses: those in \`peers\` if each node has its own list of the others, or those in \`addresses\` if all nodes announce one address each.`;
     return trial.report({ what, works: false, advice });

@@ -1,6 +1,6 @@
 /** Tries each fault that is possible here on a running cluster, one after the other and under load, with the proofs that a run uses. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { LocalCluster } from '../../cluster/local/index.ts';
+import type { RealCluster } from '../../cluster/local/index.ts';
 import {
   describeExit,
   FaultlineError,
@@ -57,7 +57,7 @@ function withLastLines(sentence: string, lastLines: readonly string[]): string {
 /** `separateDisks`: whether the cluster was opened with them. It stops after the first fault that fails. */
 export async function tryFaults(
   expansion: Expansion,
-  cluster: LocalCluster,
+  cluster: RealCluster,
   reports: NodeReports,
   separateDisks: boolean,
   report: (step: TriedStep) => void,
@@ -101,7 +101,7 @@ class FaultTrial {
   /** The node that has last carried out a write. Only a node that serves can show that a fault has missed it. */
   serving: NodeId;
   readonly #expansion: Expansion;
-  readonly #cluster: LocalCluster;
+  readonly #cluster: RealCluster;
   readonly #recorder: Recorder;
   readonly #faultCheck: FaultCheck;
   readonly #reports: NodeReports;
@@ -111,7 +111,7 @@ class FaultTrial {
   /** How a node has last failed to start during the current fault. */
   #failedStart: string | undefined;
 
-  constructor(expansion: Expansion, cluster: LocalCluster, reports: NodeReports) {
+  constructor(expansion: Expansion, cluster: RealCluster, reports: NodeReports) {
     const { plan, workload } = expansion;
     const concurrency = 2 * plan.system.nodes.length;
     const times = { attemptTimeoutMs: ATTEMPT_TIMEOUT_MS, operationTimeoutMs: ATTEMPT_TIMEOUT_MS };

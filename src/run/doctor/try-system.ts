@@ -7,35 +7,51 @@ import {
   chooseDiskMethod,
   createLocalCluster,
   type LocalCluster,
+  type RealCluster,
   readServiceCredentials,
   readVersion,
   realCapabilities,
+  type ServiceCredentials,
 } from '../../cluster/local/index.ts';
 import { allProxied, namespaceMachines } from '../../cluster/namespaces/index.ts';
 import {
+  type Attachment,
   type AttemptResult,
+  attachRefused,
   defined,
+  errorCode,
   type FaultlineError,
   messageOf,
   nodesWithJobs,
+  type ResolvedSystem,
   runsPrograms,
   type ServiceClient,
   worldNamed,
 } from '../../core/index.ts';
 import { Secrets, type ShapeOf } from '../../secrets/index.ts';
 import { mapServices, mistakeIn } from '../../system/resolve.ts';
+import { attach } from '../attached-run.ts';
 import { RunSystem } from '../phases/run-system.ts';
 import type { Expansion } from '../plan/expand.ts';
 import { declarationsOf } from '../record/declarations.ts';
 import { NodeReports } from './node-reports.ts';
 import { Stopped, Trial } from './trial.ts';
 import type { TriedStep } from './tried-step.ts';
-import { changeClock, tryWithoutFaults } from './try-cluster.ts';
+import { changeClock, tryAttached, tryWithoutFaults } from './try-cluster.ts';
 import { tryFaults } from './try-faults.ts';
 import { comeBack } from './try-kill.ts';
 
 /** The trial's disks are chosen for these faults. */
 const TRIED_DISK_FAULTS = ['power-cut', 'slow-disk'];
+
+/** What a cluster needs, whether it is started or attached. */
+interface CommonSettings {
+  readonly runId: string;
+  readonly runFolder: string;
+  readonly isTemporary: boolean;
+  readonly system: ResolvedSystem;
+  readonly credentials: ServiceCredentials;
+}
 
 const stepShape: ShapeOf<TriedStep> = { what: 'data', works: 'own', advice: 'data', isFinding: 'own' };
 
@@ -48,7 +64,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const { plan } = expansion;
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
-  const state: { cluster?: LocalCluster; mistake?: FaultlineError | undefined } = {};
+  const state: { cluster?: RealCluster; mistake?: FaultlineError | undefined } = {};
   const secrets = new Secrets({}, declarationsOf(plan, expansion.system));
   let works = true;
   let lastAdvice = '';
@@ -64,51 +80,75 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const noteMistake = (result: AttemptResult): void => {
     if (!runSystem.isDisturbed && plan.system.from !== undefined) state.mistake ??= mistakeIn(plan.system.from, result);
   };
+  const { system, workload } = runSystem;
+  const beginTrial = (cluster: RealCluster): Trial => {
+    state.cluster = cluster;
+    // Errors of the client are reported with the operation that caused them.
+    const unguarded = mapServices(system, ({ name }) => {
+      const clients = expansion.system.services.find((each) => each.name === name)?.clients;
+      return clients === undefined ? {} : { clients: withResultsSeen(clients, noteMistake) };
+    });
+    return new Trial({ ...expansion, system: unguarded, workload }, cluster, report, secrets);
+  };
+  const tryRunning = async (attachment: Attachment, common: CommonSettings): Promise<void> => {
+    const cluster = await attach(attachment, { ...common, plan, secrets });
+    const trial = beginTrial(cluster);
+    const reports = new NodeReports(cluster, system);
+    await tryAttached(trial, attachment);
+    if (state.mistake !== undefined) return;
+    runSystem.isDisturbed = true;
+    if (works) await tryFaults({ ...expansion, system, workload }, cluster, reports, false, report);
+    const loss = cluster.loss();
+    if (loss !== undefined) throw loss;
+  };
+  const tryStarted = async (common: CommonSettings): Promise<void> => {
+    const settings = {
+      ...common,
+      nodes: nodesWithJobs(plan.system),
+      seed: plan.seed,
+      readyTimeoutMsOf: plan.phases.readyTimeoutMsOf,
+      forStdio: { config: plan.system.config, workload: plan.workload.name },
+    };
+    const separateClocks = canSetClocks() === true && runsPrograms(system);
+    const world = worldNamed(plan.world);
+    const diskMethod = chooseDiskMethod(world, system, realCapabilities(world).separateDisks?.() === true ? TRIED_DISK_FAULTS : []);
+    const version = await readVersion(system, plan.system.config);
+    if (version !== undefined) report({ what: `the program is ${version}`, works: true });
+    const machines = world.privateNamespaces ? namespaceMachines(allProxied) : undefined;
+    const more = { machines, separateClocks, diskMethod, secrets: secrets.forNodes({}) };
+    const cluster = await new Promise<LocalCluster>((resolve, reject) =>
+      createLocalCluster({ ...settings, ...more, readyTimeoutMs: plan.phases.readyTimeoutMs }, (error, opened) =>
+        opened === undefined ? reject(error) : resolve(opened),
+      ),
+    );
+    const trial = beginTrial(cluster);
+    const reports = new NodeReports(cluster, system);
+    const written = await tryWithoutFaults(trial, cluster);
+    if (state.mistake !== undefined) return;
+    runSystem.isDisturbed = true;
+    await comeBack(trial, written);
+    if (separateClocks) await changeClock(trial, written);
+    if (works) await tryFaults({ ...expansion, system, workload }, cluster, reports, diskMethod !== 'folder', report);
+  };
   try {
     await runSystem.during(async () => {
-      const { system } = runSystem;
       const credentials = readServiceCredentials(system, plan.system.config);
-      const settings = {
-        runId: `doctor-${process.pid}-${Date.now()}`,
-        runFolder,
-        system,
-        credentials,
-        nodes: nodesWithJobs(plan.system),
-        seed: plan.seed,
-        readyTimeoutMsOf: plan.phases.readyTimeoutMsOf,
-        forStdio: { config: plan.system.config, workload: plan.workload.name },
-      };
-      const separateClocks = canSetClocks() === true && runsPrograms(system);
-      const world = worldNamed(plan.world);
-      const diskMethod = chooseDiskMethod(world, system, realCapabilities(world).separateDisks?.() === true ? TRIED_DISK_FAULTS : []);
-      const version = await readVersion(system, plan.system.config);
-      if (version !== undefined) report({ what: `the program is ${version}`, works: true });
-      const machines = world.privateNamespaces ? namespaceMachines(allProxied) : undefined;
-      const more = { machines, separateClocks, diskMethod, isTemporary: true, secrets: secrets.forNodes({}) };
-      const cluster = await new Promise<LocalCluster>((resolve, reject) =>
-        createLocalCluster({ ...settings, ...more, readyTimeoutMs: plan.phases.readyTimeoutMs }, (error, opened) =>
-          opened === undefined ? reject(error) : resolve(opened),
-        ),
-      );
-      state.cluster = cluster;
-      // Errors of the client are reported with the operation that caused them.
-      const unguarded = mapServices(system, ({ name }) => {
-        const clients = expansion.system.services.find((each) => each.name === name)?.clients;
-        return clients === undefined ? {} : { clients: withResultsSeen(clients, noteMistake) };
-      });
-      const trial = new Trial({ ...expansion, system: unguarded, workload: runSystem.workload }, cluster, report, secrets);
-      const reports = new NodeReports(cluster, system);
-      const written = await tryWithoutFaults(trial);
-      if (state.mistake !== undefined) return;
-      runSystem.isDisturbed = true;
-      await comeBack(trial, written);
-      if (separateClocks) await changeClock(trial, written);
-      if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, reports, diskMethod !== 'folder', report);
+      const common = { runId: `doctor-${process.pid}-${Date.now()}`, runFolder, isTemporary: true, system, credentials };
+      await (system.attachment === undefined ? tryStarted(common) : tryRunning(system.attachment, common));
     });
   } catch (error) {
-    if (!(error instanceof Stopped)) report({ what: 'the harness', works: false, advice: messageOf(error) || inspect(error) });
+    if (!(error instanceof Stopped))
+      report({
+        what: errorCode(error) === attachRefused ? 'the cluster is attached' : 'the harness',
+        works: false,
+        advice: messageOf(error) || inspect(error),
+      });
   } finally {
-    await new Promise((resolve) => (state.cluster === undefined ? resolve(undefined) : state.cluster.close(resolve)));
+    const unclosed = await new Promise<Error | undefined>((resolve) =>
+      state.cluster === undefined ? resolve(undefined) : state.cluster.close(resolve),
+    );
+    if (unclosed !== undefined && system.attachment !== undefined)
+      report({ what: 'all faults are undone', works: false, advice: unclosed.message });
     try {
       if (logFolder !== undefined) keepLogs(join(runFolder, 'logs'), logFolder);
     } catch (error) {

@@ -44,7 +44,9 @@ interface ActivityOptions {
 
 /** Whether the connections between nodes pass the proxies, which count their requests. */
 export function seesLinks(plan: Plan): boolean {
-  return !worldNamed(plan.world).privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset' || kind === 'blackhole');
+  const { startsNodes, privateNamespaces } = worldNamed(plan.world);
+  if (!startsNodes) return false;
+  return !privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset' || kind === 'blackhole');
 }
 
 /** The nodes that a fault's target names, by themselves or as ends of links. */

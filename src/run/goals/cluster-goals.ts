@@ -1,6 +1,6 @@
 /** The goals for which only the cluster has the evidence. */
 import type { LocalCluster, PortLink } from '../../cluster/local/index.ts';
-import { type Goal, type Link, type Plan, pursuesGoals, servicePlanOf } from '../../core/index.ts';
+import { type Goal, type Link, type Plan, pursuesGoals, servicePlanOf, worldNamed } from '../../core/index.ts';
 import { seesLinks } from './activity.ts';
 import { goal } from './goal.ts';
 
@@ -11,7 +11,8 @@ const EPHEMERAL_PORT_MIN = 32_768;
 export function unseenLinkGoals(plan: Plan): Goal[] {
   if (seesLinks(plan) || plan.system.services !== undefined || plan.system.nodes.length === 1) return [];
   const text = { what: 'connections between nodes are reset', test: 'resets between nodes', lack: 'the faults include no reset' };
-  return [goal({ ...text, required: false, advice: 'Add reset to the faults' }, false)];
+  const advice = worldNamed(plan.world).startsNodes ? 'Add reset to the faults' : 'Test these in a run without --attach';
+  return [goal({ ...text, required: false, advice }, false)];
 }
 
 /** This goal exists only while it is open. Like other goals of links, it is required only if the run chooses its faults. */

@@ -1,6 +1,7 @@
 /** Connects the phases of a run to the runner of its scenarios and the executor, and decides when the load ends. */
 import {
   type Bound,
+  capitalize,
   type Done,
   type FaultReport,
   fromSteps,
@@ -22,11 +23,13 @@ import {
   chooseFaults,
   Executor,
   type ExecutorOptions,
+  type FaultSupport,
   judgeScenarios,
   type MissingVoter,
   type RunView,
   ScenarioRunner,
   type ScenarioVerdict,
+  unmetByRandomFault,
 } from '../../nemesis/index.ts';
 import type { CoreResult } from '../phases/core-phase.ts';
 import { faultSupport } from '../plan/expand.ts';
@@ -167,6 +170,7 @@ export class RunFaults {
       counts,
       clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
       isDurable: durabilityOf(system, plan),
+      ...(system.attachment && { whyImpossible: (fault: string) => whyImpossible(fault, support) }),
       isStuck: () => this.isStuck,
       elapsedMs: () => nowMs() - activity.loadFromMs,
       services: () => this.#services,
@@ -213,6 +217,11 @@ export class RunFaults {
       leftMs -= owedMs;
     }
   }
+}
+
+function whyImpossible(fault: string, support: FaultSupport): string | undefined {
+  const possible = support.randomFaults.has(fault) ? (unmetByRandomFault(fault, support)?.why ?? true) : support.can(fault);
+  return possible === true ? undefined : capitalize(possible);
 }
 
 /** Nothing was asked of such a node since, so the run cannot pass. */

@@ -8,6 +8,7 @@ import {
   faultKindOf,
   type Goal,
   type HistoryEvent,
+  isJsonObject,
   type Plan,
   requiredScriptOf,
 } from '../../core/index.ts';
@@ -73,11 +74,18 @@ function inForceGoals(faults: readonly FaultReport[]): Goal[] {
 function effectGoals({ limits: { maxIdleFaults = 0.5 } }: Plan, counted: readonly FaultReport[]): Goal[] {
   if (counted.length === 0) return [];
   const idleCount = counted.filter(({ state }) => state === 'idle').length;
+  const unproven = [
+    ...new Set(counted.filter(({ effect }) => isJsonObject(effect) && effect['isUnproven'] === true).map(({ kind }) => kind)),
+  ];
   const text = {
     what: 'enough faults have an effect',
     test: 'effects of faults',
     lack: `${idleCount} of ${counted.length} faults had no effect`,
     advice: 'Aim at links and disks that are in use, or raise limits.maxIdleFaults',
+    ...(unproven.length > 0 && {
+      lack: `${idleCount} of ${counted.length} faults showed no effect; ${unproven.join(', ')} ran, effect not checked`,
+      advice: 'Give each fault of the attach file a `proof`',
+    }),
   };
   return [goal(text, idleCount <= counted.length * maxIdleFaults && `${counted.length - idleCount} of ${counted.length}`)];
 }

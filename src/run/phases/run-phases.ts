@@ -251,6 +251,7 @@ class Phases implements RunPhases {
       ...this.#watch.observer(() => this.#phase === 'set-up' && !this.#controls.hasCalled, failed),
       failed,
       finished: (node) => this.#nodeFinished(node),
+      returned: (node) => this.#nodeReturned(node),
     });
     startNodes(
       cluster,
@@ -271,6 +272,11 @@ class Phases implements RunPhases {
     this.#watch.finished(node);
     const advice = `Give ${serviceOf(system, node).name} \`job: true\` if it runs once, or \`job: false\` if it must keep running.`;
     this.#finish(new FaultlineError(descriptionMistake, `${node} ended with exit code 0 after a fault. ${advice}`, { exitCode: 254 }));
+  }
+
+  #nodeReturned(node: NodeId): void {
+    if (this.#phase === 'core') this.#evidence.core = { state: 'unavailable', why: `something else started ${node} again` };
+    this.#nemesis.returned(node);
   }
 
   #watchActivity(): Activity {
@@ -418,7 +424,7 @@ class Phases implements RunPhases {
     };
     checkCoreAvailability(check, (result) => {
       if (this.#over) return;
-      this.#evidence.core = result;
+      this.#evidence.core ??= result;
       this.#heal();
     });
   }

@@ -1,3 +1,4 @@
+import { attachedCapabilities } from '../../cluster/attached/index.ts';
 import { realCapabilities } from '../../cluster/local/index.ts';
 import {
   badInput,
@@ -45,6 +46,7 @@ import {
 import { checkSchedule, type FaultSupport, supportOf, type UnmetNeed, unmetByRandomFault, unmetNeed } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
+import { blindCheckersOf, requireAttachable } from './attached-system.ts';
 import { withCore, withDefaultCore } from './draw-core.ts';
 import { faultsOf } from './faults.ts';
 import { pacedByTiming } from './pace.ts';
@@ -101,6 +103,7 @@ export function expandEntry(entry: SuiteEntry, seed: number, systems: Systems = 
 
 /** The faults that are possible with this system, with these settings, in this world. */
 export function faultSupport(system: ResolvedSystem, world: WorldName, settings: JsonObject = {}): FaultSupport {
+  if (system.attachment !== undefined) return supportOf(system, attachedCapabilities(system.attachment), settings);
   return supportOf(system, worldNamed(world).realProcesses ? realCapabilities(worldNamed(world)) : undefined, settings);
 }
 
@@ -142,7 +145,9 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
   }
   const services = plannedServices(system);
   const roles = targetsOf(system);
-  const checkers = entry.checkers ?? [...new Set(checkerNames([...workload.checkers, ...system.catalog.checkers]))];
+  const blind = checkerNames(blindCheckersOf(system));
+  const usualCheckers = checkerNames([...workload.checkers, ...system.catalog.checkers]).filter((name) => !blind.includes(name));
+  const checkers = entry.checkers ?? [...new Set(usualCheckers)];
   const checksQueues = checkers.some((name) => name === 'total-queue' || name === 'at-least-once-queue');
   const stated: Plan = {
     format: planFormat,
@@ -273,6 +278,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
     const known = system.catalog.variants.map(({ name }) => name);
     if (!known.includes(variant)) throw badInput('unknown-bug', `expected a bug of ${system.name} (${known.join(', ')}), got "${variant}"`);
   }
+  requireAttachable(plan, system, workload);
   requireSameServices(plan.system, system);
   requireKindsOfScenarios(system);
   for (const { name } of turnsIn(plan) ?? []) scenarioNamed(name, system);

@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import type { Model } from 'porcupine-wasm';
 import type { Application } from '../../application/index.ts';
 import {
+  type Attachment,
   badInput,
   type Checker,
   defined,
@@ -31,6 +32,7 @@ import {
   stdioOf,
   targetsOf,
   type Workload,
+  worldNamed,
 } from '../../core/index.ts';
 import { openImage } from '../../images/index.ts';
 import {
@@ -43,8 +45,8 @@ import {
 } from '../../registry/index.ts';
 import type { RunReader } from '../../store/index.ts';
 import { reservedNames } from '../../suite/index.ts';
-import { checkDefinition, completeSystem, type SystemDefinition } from '../../system/index.ts';
-import { resolveSystem, whereOf } from '../../system/resolve.ts';
+import { completeSystem, type SystemDefinition } from '../../system/index.ts';
+import { checkSystem, resolveSystem, whereOf } from '../../system/resolve.ts';
 import { packedFile } from '../build-id.ts';
 import { builtInChecks } from '../checks/built-in-checks.ts';
 import { noteOpenedModule } from '../uncaught.ts';
@@ -59,6 +61,8 @@ const SYNTAX_CHECK_TIMEOUT_MS = 10_000;
  * the module.
  */
 export interface OpenedSystems {
+  /** Given if `systems` describe this running cluster. */
+  readonly attachment?: Attachment | undefined;
   readonly systems: Systems;
   readonly failures: ReadonlyMap<string, FaultlineError>;
 }
@@ -91,7 +95,8 @@ function observationOfBuiltIn(name: string): ServiceObservation | undefined {
  * Whether the nodes of a recorded run wrote a trace. Checkers need nothing else of the system, so a run can be checked without the system's
  * module. Undefined for an unknown system.
  */
-export function tracedOf({ system }: Plan): boolean | undefined {
+export function tracedOf({ system, world }: Plan): boolean | undefined {
+  if (!worldNamed(world).startsNodes) return false;
   return system.from === undefined ? observationOfBuiltIn(system.name)?.traced : (system.traced ?? false);
 }
 
@@ -205,7 +210,7 @@ async function loadModule(from: string, file: string): Promise<ResolvedSystem> {
   }
   const { services, compose } = Object(exported['default']);
   if ((services ?? compose) !== undefined) return loadApplication(from, exported['default']);
-  const problems = checkDefinition(exported['default']);
+  const problems = checkSystem(exported['default']);
   if (problems.length > 0) throw badInput('system-module-invalid', `${from}: its default export is no system:\n  ${problems.join('\n  ')}`);
   return resolveSystem(completeSystem(exported['default'] as SystemDefinition, pathToFileURL(file).href), from);
 }

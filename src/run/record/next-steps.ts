@@ -1,6 +1,6 @@
 /** The commands with which every output ends a violation: its scenario alone, and `shrink`. A pass has one for silent connections. */
 import { join, relative } from 'node:path';
-import { defined, type Finding, type Goal, type NextSteps, type Plan, type RunSummary } from '../../core/index.ts';
+import { defined, type Finding, type Goal, type NextSteps, type Plan, type RunSummary, worldNamed } from '../../core/index.ts';
 import { SILENT_GOAL_ID, SILENT_OPTIONS } from '../../nemesis/index.ts';
 import { quote } from '../../report/index.ts';
 import { causesFailovers, registry } from '../../scenarios/index.ts';
@@ -28,7 +28,8 @@ export function nextStepsOf(violation: Violation): NextSteps | undefined {
   const hasFailover = registry.some((each) => causesFailovers(each) && names.includes(each.scenario.name));
   const limit = hasFailover && base?.includes(' --time-limit ') === false ? LIMIT_OF_FAILOVERS : '';
   const scenario = names.length > 0 ? base?.concat(SCENARIO_OPTION, quote(names.join(',')), limit) : undefined;
-  const shrink = dir === undefined || plan.isShrunk === true ? undefined : `${shrinkOf(dir)}${variables}`;
+  const canShrink = plan.isShrunk !== true && worldNamed(plan.world).startsNodes;
+  const shrink = dir === undefined || !canShrink ? undefined : `${shrinkOf(dir)}${variables}`;
   return (scenario ?? shrink) === undefined ? undefined : defined({ scenario, shrink, dir });
 }
 

@@ -3,6 +3,7 @@ import { maxRepeat } from '../../../suite/index.ts';
 import { pathInRun } from '../../options/latest-run.ts';
 import {
   addCampaignOptions,
+  attachOption,
   budgetOption,
   environmentOption,
   jobsOption,
@@ -16,6 +17,7 @@ import { reporterOption, verboseOption } from '../../output/reporters.ts';
 export function runCommand(): Command {
   const own = [
     worldOption('real processes on loopback (local, the default) or with an address each (namespaces), or a deterministic simulation'),
+    attachOption(),
     environmentOption(),
     jobsOption('number of runs on real processes at one time, by default 1').conflicts('keepRunning'),
     budgetOption().conflicts(['lastFailed', 'repeat', 'keepRunning']),

@@ -1,0 +1,58 @@
+/** The log of one attached node: what the command `logs` prints during the run, masked like the log of a local node. */
+import { closeSync, writeSync } from 'node:fs';
+import { type Clock, type Ms, toError } from '../../core/index.ts';
+import { LogLines, openLogPart, readLastLines } from '../local/index.ts';
+
+export class NodeLog {
+  readonly file: string;
+  /** Set if the command has ended before the run did. */
+  endedBy: string | undefined;
+  readonly #lines: LogLines;
+  readonly #filter: (line: string) => string;
+  #descriptor: number | undefined;
+  #offset = 0;
+
+  constructor(file: string, clock: Clock, filter: (line: string) => string) {
+    this.file = file;
+    this.#lines = new LogLines(clock);
+    this.#filter = filter;
+  }
+
+  /** Earlier lines are dropped: a command may begin with old ones, and a panic of yesterday is no finding of this run. */
+  open(heading: string): void {
+    const { fd, offset } = openLogPart(this.file, heading, this.#lines);
+    this.#descriptor = fd;
+    this.#offset = offset;
+  }
+
+  add(line: string): void {
+    if (this.#descriptor === undefined) return;
+    const bytes = Buffer.from(`${this.#filter(line)}\n`);
+    this.#lines.add(bytes);
+    this.#lines.announce(Buffer.alloc(0), bytes);
+    try {
+      for (let offset = 0; offset < bytes.length; ) offset += writeSync(this.#descriptor, bytes, offset);
+    } catch (error) {
+      this.#lines.failure ??= toError(error);
+    }
+  }
+
+  watch(listener: (line: string) => void): () => void {
+    return this.#lines.watch(listener);
+  }
+
+  timeOf(line: number): Ms | undefined {
+    return this.#lines.timeOf(line);
+  }
+
+  lastLines(): string[] {
+    return this.#descriptor === undefined ? [] : readLastLines(this.file, this.#offset);
+  }
+
+  /** Returns the first error of a write. */
+  close(): Error | undefined {
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor);
+    this.#descriptor = undefined;
+    return this.#lines.failure;
+  }
+}

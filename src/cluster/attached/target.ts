@@ -1,0 +1,71 @@
+/** Asks the target for its consent, and holds its hosts. Nothing here writes to the cluster or injects a fault. */
+import { type Attachment, attachRefused, commandForNode, FaultlineError, type Ms, messageOf, type NodeId } from '../../core/index.ts';
+import { describeFailure, type Guard, runShellCommand } from '../local/index.ts';
+import { type Host, openHost } from './host/index.ts';
+
+/** How long `identity` and `reset` may take. */
+export const COMMAND_MAX_MS: Ms = 60_000;
+const SHOWN_CHARS_MAX = 100;
+
+export interface TargetOptions {
+  readonly attachment: Attachment;
+  readonly runId: string;
+  readonly guard: Guard;
+  lost(error: Error): void;
+}
+
+export function refusal(message: string, cause?: unknown): FaultlineError {
+  return new FaultlineError(attachRefused, message, { exitCode: 254, cause });
+}
+
+/** Resolves to the host of each node, or to none without `exec`. If one host refuses, the others are released. */
+export async function holdTarget(options: TargetOptions): Promise<ReadonlyMap<NodeId, Host>> {
+  const { attachment } = options;
+  const { exec, nodes } = attachment;
+  if (exec === undefined) {
+    await requireIdentity(options);
+    return new Map();
+  }
+  const byCommand = new Map<string, Promise<Host>>();
+  const opening = Object.keys(nodes).map(async (node): Promise<[NodeId, Host]> => {
+    const command = commandForNode(exec, attachment, node);
+    const host = byCommand.get(command) ?? openHostOf(node, command, options);
+    byCommand.set(command, host);
+    return [node, await host];
+  });
+  const results = await Promise.allSettled(opening);
+  const hosts = new Map(results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : [])));
+  const failed = results.find((result) => result.status === 'rejected');
+  if (failed === undefined) return hosts;
+  await Promise.allSettled([...new Set(hosts.values())].map((host) => host.close()));
+  throw refusal(`${attachment.file}: ${messageOf(failed.reason)}`, failed.reason);
+}
+
+function openHostOf(node: NodeId, command: string, { attachment, runId, guard, lost }: TargetOptions): Promise<Host> {
+  const { folder, name, identity } = attachment;
+  return openHost({
+    label: `the host of ${node}`,
+    exec: ['sh', '-c', `${command} "$@"`, 'exec'],
+    cwd: folder,
+    name,
+    ...(identity !== undefined && { identity: commandForNode(identity, attachment, node) }),
+    runId,
+    started: (pid) => guard.transport(pid),
+    lost,
+  });
+}
+
+/** With a placeholder in `identity`, each node is asked. */
+async function requireIdentity({ attachment, guard }: TargetOptions): Promise<void> {
+  const { file, folder, name, identity = '', nodes } = attachment;
+  for (const text of new Set(Object.keys(nodes).map((node) => commandForNode(identity, attachment, node)))) {
+    const result = await runShellCommand({ text, cwd: folder, timeoutMs: COMMAND_MAX_MS }, guard);
+    if (result.failure !== undefined)
+      throw refusal(`${file}: \`identity\` must print the mark of the target, but it ${describeFailure(result)}. Nothing was written.`);
+    const mark = result.output.trim();
+    if (mark === name) continue;
+    const got = mark === '' ? 'printed nothing' : `printed ${JSON.stringify(mark.slice(0, SHOWN_CHARS_MAX))}`;
+    const advice = 'If this is the cluster to break, its owner must mark it with that name. Nothing was written.';
+    throw refusal(`${file}: the target has not consented: \`name\` is "${name}", but \`identity\` ${got}. ${advice}`);
+  }
+}

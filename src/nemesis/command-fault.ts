@@ -1,0 +1,58 @@
+/** A fault that the file of `--attach` defines by commands. The cluster runs and proves them; this turns its answers into one proof. */
+import type { Cluster, CommandFaults, CommandProof } from '../cluster/index.ts';
+import { type Done, forAll, type NodeId } from '../core/index.ts';
+import { type ActiveFault, inForce, proveStrikes } from './active-fault.ts';
+import type { Strike } from './targets.ts';
+
+/** Such a fault counts as idle, so it meets no goal. */
+const UNPROVEN: Strike = { state: 'idle', reason: 'ran, effect not checked: it has no `proof`' };
+
+interface CommandFaultContext {
+  readonly cluster: Pick<Cluster, 'state'>;
+  /** Ends the run because a fault may stay in force. */
+  failed(error: Error): void;
+}
+
+export function createCommandFault(
+  kind: string,
+  nodes: readonly NodeId[],
+  commands: CommandFaults,
+  { cluster, failed }: CommandFaultContext,
+): ActiveFault {
+  const proofs = new Map<NodeId, CommandProof>();
+  const ends: ((ended: Done) => void)[] = [];
+
+  function beginOn(node: NodeId, done: () => void): void {
+    if (cluster.state(node) !== 'up') {
+      proofs.set(node, { state: 'merged' });
+      return done();
+    }
+    commands.begin(kind, node, (proof, end) => {
+      proofs.set(node, proof);
+      ends.push(end);
+      done();
+    });
+  }
+
+  function endOne(end: (ended: Done) => void, done: () => void): void {
+    end((error) => {
+      if (error !== undefined) failed(error);
+      done();
+    });
+  }
+
+  return {
+    begin: (done) => forAll(nodes, beginOn, done),
+    end: (done) => forAll(ends, endOne, done),
+    proof() {
+      const strikes = new Map([...proofs].map(([node, proof]) => [node, strikeOf(proof)]));
+      const isUnproven = [...proofs.values()].some(({ state }) => state === 'unproven');
+      return proveStrikes(strikes, { ...(inForce(strikes).length > 0 && { isProven: true }), ...(isUnproven && { isUnproven }) });
+    },
+  };
+}
+
+function strikeOf(proof: CommandProof): Strike {
+  if ('reason' in proof) return proof;
+  return proof.state === 'unproven' ? UNPROVEN : { state: proof.state };
+}

@@ -1,0 +1,66 @@
+/** What a run or `doctor` does differently on a cluster that already runs: how it opens the cluster, and what its pass does not cover. */
+import { type AttachedCluster, openAttachedCluster } from '../cluster/attached/index.ts';
+import type { ServiceCredentials } from '../cluster/local/index.ts';
+import { type Attachment, commandsOf, type Goal, goal, linkRuleOf, type Plan, possibleFaults, type ResolvedSystem } from '../core/index.ts';
+import { findSecrets, isSecretName, type Secrets } from '../secrets/index.ts';
+import { blindCheckersOf } from './plan/attached-system.ts';
+
+interface AttachSettings {
+  readonly plan: Plan;
+  readonly system: ResolvedSystem;
+  readonly runId: string;
+  readonly runFolder: string;
+  readonly isTemporary?: boolean;
+  readonly credentials: ServiceCredentials;
+  readonly secrets: Secrets;
+}
+
+export function attach(attachment: Attachment, { plan, secrets, credentials, ...settings }: AttachSettings): Promise<AttachedCluster> {
+  learnSecrets(attachment, secrets);
+  return openAttachedCluster({
+    ...settings,
+    attachment,
+    seed: plan.seed,
+    readyTimeoutMs: plan.phases.readyTimeoutMs,
+    credentials: credentials.get(settings.system.services[0].name) ?? {},
+    hasPartitions: mayCutLinks(plan, attachment),
+    filter: (line) => secrets.maskLine(line),
+  });
+}
+
+/** No command is stored, but its output is. That may repeat a credential of the command itself, or of the environment. */
+function learnSecrets(attachment: Attachment, secrets: Secrets): void {
+  const commands = commandsOf(attachment);
+  for (const secret of commands.flatMap(findSecrets)) if (!secret.startsWith('$')) secrets.hide(secret);
+  for (const [name, value = ''] of Object.entries(process.env)) {
+    if (isSecretName(name)) secrets.learn({ [name]: value });
+    else if (commands.some((command) => command.includes(name))) for (const secret of findSecrets(value)) secrets.hide(secret);
+  }
+}
+
+/** The function of a module's fault may isolate a node. */
+function mayCutLinks(plan: Plan, { moduleFaults }: Attachment): boolean {
+  const hasCuts = possibleFaults(plan).some((step) => linkRuleOf(step)?.kind === 'drop');
+  return hasCuts || (plan.core?.cuts?.length ?? 0) > 0 || moduleFaults.length > 0;
+}
+
+/** Whether the check `crashes` has anything to look at. */
+export function seesCrashes({ attachment, services }: ResolvedSystem, cluster: AttachedCluster): boolean {
+  const hasPatterns = (services[0].observation.logPatterns?.length ?? 0) > 0;
+  return attachment?.pid !== undefined || (hasPatterns && cluster.hasWholeLogs());
+}
+
+/** Open goals that no run on this cluster can meet, so that a pass names them. */
+export function attachedGoals(plan: Plan, system: ResolvedSystem, { file, pid }: Attachment): Goal[] {
+  const locally = 'Test these in a run without --attach';
+  const lacked = [
+    { test: 'faults of disks and clocks', lack: 'an attached cluster has none', advice: locally },
+    ...(pid === undefined
+      ? [{ test: 'exits of nodes', lack: 'the processes are not known', advice: `Give ${file} \`exec\` and \`pid\`` }]
+      : []),
+    ...blindCheckersOf(system)
+      .filter(({ name }) => !plan.checkers.includes(name))
+      .map(({ name }) => ({ test: `the check ${name}`, lack: 'it needs a trace, or statuses and the times of restarts', advice: locally })),
+  ];
+  return lacked.map((text) => goal({ ...text, what: `the run covers ${text.test}`, required: false }, false));
+}

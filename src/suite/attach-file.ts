@@ -1,0 +1,181 @@
+/** Reads the file of `--attach`. It runs none of its commands. */
+import { isIP } from 'node:net';
+import { dirname, resolve } from 'node:path';
+import * as z from 'zod';
+import {
+  type Address,
+  type Attachment,
+  badInput,
+  type CommandFault,
+  defined,
+  ENDPOINT_NODE,
+  isClient,
+  isFaultlinesKind,
+  type Ms,
+  messageOf,
+  namesNode,
+  randomFaults,
+} from '../core/index.ts';
+import { reservedNames } from './check-steps.ts';
+import { nestingProblem, readInputFile } from './input-file.ts';
+import { problemsOf } from './issues.ts';
+import { badValue, type Path, type Problem, placeProblems, readDocument, SUITE_DEPTH_MAX, show, throwProblems } from './problems.ts';
+import { duration } from './shared-schema.ts';
+import { maxNodeCount } from './suite-schema.ts';
+import { readDuration } from './values.ts';
+
+const FILE_MIB_MAX = 1;
+const PORT_MAX = 65_535;
+const DEFAULT_WITHIN_MS: Ms = 10_000;
+
+/** Names and hosts are put into commands, so they have no character that a shell reads, and cannot look like options. */
+const nodePattern = /^[A-Za-z][A-Za-z\d-]{0,31}$/;
+const hostPattern = /^[A-Za-z\d][A-Za-z\d_.-]{0,252}$/;
+const faultPattern = /^[a-z][a-z\d-]{0,62}$/;
+const namePattern = /^[A-Za-z\d][\w.:@/-]{0,199}$/;
+
+const expectedCommand = 'expected a command for sh, as a text';
+const command = z.string({ error: expectedCommand }).trim().min(1, { error: expectedCommand });
+const expectedAddress = 'expected HOST:PORT, like db1.test:2379 or [fd00::1]:2379';
+const address = z.string({ error: expectedAddress });
+const expectedName = "expected the name in the target's mark, made of letters, digits and . _ - : @ /";
+
+const faultSchema = z.strictObject({
+  begin: command,
+  end: command.optional(),
+  proof: z.union([command, z.strictObject({ changes: command })], { error: 'expected a command, or { changes: COMMAND }' }).optional(),
+  within: duration('How long the proof may take').optional(),
+  target: z.enum(['one', 'leader', 'follower', 'minority', 'all']).optional(),
+});
+
+const fileSchema = z.strictObject({
+  name: z.string({ error: expectedName }).regex(namePattern, { error: expectedName }),
+  nodes: z.record(z.string(), address, { error: 'expected a map from the names of nodes to their addresses' }).optional(),
+  endpoint: address.optional(),
+  statusPort: z.int().min(1).max(PORT_MAX).optional(),
+  exec: command.optional(),
+  identity: command.optional(),
+  pid: command.optional(),
+  kill: command.optional(),
+  start: command.optional(),
+  logs: command.optional(),
+  reset: command.optional(),
+  faults: z.record(z.string(), faultSchema).optional(),
+  moduleFaults: z.array(z.string()).optional(),
+});
+
+type AttachFile = z.infer<typeof fileSchema>;
+type FileFault = z.infer<typeof faultSchema>;
+
+/** Throws bad input with the place of each mistake. */
+export function readAttachFile(file: string): Attachment {
+  return parseAttachFile(readText(file), file);
+}
+
+export function parseAttachFile(text: string, file: string): Attachment {
+  const document = readDocument(text, file, { merge: true });
+  const refuse = (problems: readonly Problem[]): void => throwProblems(placeProblems(problems, 'attach', document.placeOf));
+  throwProblems(document.problems);
+  refuse([nestingProblem(document.value, SUITE_DEPTH_MAX) ?? []].flat());
+  const parsed = fileSchema.safeParse(document.value);
+  if (!parsed.success) refuse(problemsOf(parsed.error.issues, document.value, z.toJSONSchema(fileSchema)));
+  const given = fileSchema.parse(document.value);
+
+  const problems = commandProblems(given);
+  const nodes = nodesOf(given, problems);
+  const faults = Object.entries(given.faults ?? {}).map(([name, fault]) => [name, faultOf(name, fault, problems)]);
+  refuse(problems);
+  const { name, statusPort, exec, identity, pid, kill, start, logs, reset, moduleFaults = [] } = given;
+  return {
+    file,
+    folder: dirname(resolve(file)),
+    name,
+    nodes,
+    isEndpoint: given.endpoint !== undefined,
+    ...defined({ statusPort, exec, identity, pid, kill, start, logs, reset }),
+    faults: Object.fromEntries(faults),
+    moduleFaults,
+  };
+}
+
+function readText(file: string): string {
+  try {
+    return readInputFile(file, FILE_MIB_MAX);
+  } catch (error) {
+    throw badInput('attach-unreadable', `--attach: expected a YAML file that describes a running cluster, got: ${messageOf(error)}`, {
+      file,
+    });
+  }
+}
+
+/** The commands that need others. */
+function commandProblems(given: AttachFile): Problem[] {
+  const problems: Problem[] = [];
+  const need = (key: keyof AttachFile, other: keyof AttachFile, why: string): void => {
+    if (given[key] !== undefined && given[other] === undefined) problems.push(badValue([key], `expected \`${other}\` too: ${why}`));
+  };
+  need('exec', 'nodes', 'it runs commands on the host of each node');
+  for (const key of ['pid', 'kill', 'start'] as const)
+    need(key, 'exec', 'this command runs on the hosts. Without a shell there, use `faults`');
+  need('kill', 'start', "a killed node must come back. If a supervisor starts it again, write start: 'true'");
+  need('start', 'pid', 'a kill is proven by the end of that process');
+  if (given.exec === undefined && given.identity === undefined) {
+    const message = 'expected `identity` or `exec`: the target must consent by a mark. `identity` is a command that prints that mark';
+    problems.push({ code: 'missing-key', path: [], message });
+  }
+  if (namesNode(given.reset)) problems.push(badValue(['reset'], 'expected a command without {node}, {host} and {port}: it runs once'));
+  return problems;
+}
+
+function nodesOf({ nodes, endpoint }: AttachFile, problems: Problem[]): Attachment['nodes'] {
+  if (endpoint !== undefined) {
+    if (nodes !== undefined) problems.push(badValue(['endpoint'], 'expected either `nodes` or `endpoint`, got both'));
+    return { [ENDPOINT_NODE]: addressOf(endpoint, ['endpoint'], problems) };
+  }
+  const entries = Object.entries(nodes ?? {});
+  if (nodes === undefined) problems.push({ code: 'missing-key', path: [], message: 'expected `nodes` or `endpoint`, got neither' });
+  else if (entries.length === 0 || entries.length > maxNodeCount)
+    problems.push(badValue(['nodes'], `expected 1 to ${maxNodeCount} nodes, got ${entries.length}`));
+
+  for (const [node, text] of entries) {
+    const path = ['nodes', node];
+    const [first] = entries.find(([, other]) => other === text) ?? [];
+    if (first !== node)
+      problems.push(badValue(path, `expected an address of its own, got that of ${first}. For one address, use \`endpoint\``));
+    if (!nodePattern.test(node))
+      problems.push(badKey(path, `expected a name like n1, of at most 32 letters, digits and dashes, got ${show(node)}`));
+    else if (reservedNames.includes(node) || isClient(node))
+      problems.push(badKey(path, `expected another name, since faults use "${node}" as a target`));
+  }
+  return Object.fromEntries(entries.map(([node, text]) => [node, addressOf(text, ['nodes', node], problems)]));
+}
+
+function addressOf(text: string, path: Path, problems: Problem[]): Address {
+  const [, bracketed, plain = '', digits] = /^(?:\[([\da-fA-F:.]+)\]|([^:]+)):(\d{1,5})$/.exec(text.trim()) ?? [];
+  const port = Number(digits);
+  const isHost = bracketed === undefined ? hostPattern.test(plain) : isIP(bracketed) === 6;
+  // A URL may have a password.
+  const got = text.includes('/') || text.includes('@') ? 'a URL' : show(text);
+  if (!isHost || !(port >= 1 && port <= PORT_MAX)) problems.push(badValue(path, `${expectedAddress}, got ${got}`));
+  return { host: bracketed ?? plain, port };
+}
+
+function faultOf(name: string, { begin, end, proof, within, target }: FileFault, problems: Problem[]): CommandFault {
+  const path = ['faults', name];
+  if (!faultPattern.test(name)) problems.push(badKey(path, `expected a name of small letters, digits and dashes, got ${show(name)}`));
+  else if (isFaultlinesKind(name) || randomFaults.has(name) || name === 'none')
+    problems.push(badKey(path, `expected another name, since "${name}" is one of Faultline's own faults`));
+
+  const withinMs = within === undefined ? DEFAULT_WITHIN_MS : readDuration(within);
+  if (typeof withinMs === 'string') problems.push(badValue([...path, 'within'], withinMs));
+  const isAimed = namesNode(begin);
+  const shown = typeof proof === 'object' ? ({ command: proof.changes, shows: 'changes' } as const) : undefined;
+  const ofProof = typeof proof === 'string' ? ({ command: proof, shows: 'succeeds' } as const) : shown;
+  if (!isAimed && [end, ofProof?.command].some(namesNode))
+    problems.push(badValue([...path, 'begin'], 'expected {node}, {host} or {port} in it, since `end` or `proof` has one'));
+  return { begin, ...defined({ end, proof: ofProof }), withinMs: Number(withinMs), target: target ?? (isAimed ? 'one' : 'all') };
+}
+
+function badKey(path: Path, message: string): Problem {
+  return { ...badValue(path, message), at: 'key' };
+}
