@@ -224,7 +224,7 @@ export function addFormatOption(command: Command): Command {
 
 /** The headings of the help of `run` and `sim`, in their order. */
 const optionGroups: Readonly<Record<string, string>> = {
-  'What to test:': '--system --world --nodes --binary --upgrade-to --node-arg --env --bug',
+  'What to test:': '--system --world --attach --nodes --binary --upgrade-to --node-arg --env --bug',
   'Load:': '--workload --isolation --concurrency --rate --time-limit',
   'Faults:': '--nemesis --scenario --plan --explore',
   'Checks:': '--consistency --checkers --known --update-baseline',

@@ -36,6 +36,8 @@ import { PurposeTrial } from './try-purposes.ts';
  * are those of single messages.
  */
 const tried: readonly string[] = ['partition-isolate', 'pause', 'kill', 'restart', 'power-cut', 'slow-disk', 'failed-fsync', 'full-disk'];
+/** An attached cluster never has the others. */
+const triedIfAttached: readonly string[] = ['partition-isolate', 'pause', 'kill'];
 /** Long enough for every client to send a request meanwhile. */
 const FAULT_MS: Ms = 600;
 const POLL_MS: Ms = 100;
@@ -66,7 +68,10 @@ export async function tryFaults(
   const { nodes, config } = plan.system;
   const support = faultSupport(system, plan.world, config);
   const trial = new FaultTrial(expansion, cluster, reports);
-  for (const name of [...Object.keys(system.catalog.faults ?? {}), ...tried].sort((a, b) => Number(endsNodes(a)) - Number(endsNodes(b)))) {
+  const ofFaultline = system.attachment === undefined ? tried : triedIfAttached;
+  for (const name of [...Object.keys(system.catalog.faults ?? {}), ...ofFaultline].sort(
+    (a, b) => Number(endsNodes(a)) - Number(endsNodes(b)),
+  )) {
     const randomFault = support.randomFaults.get(name);
     if (randomFault === undefined || randomFault.minNodes > nodes.length) continue;
     const drawn = randomFault.draw(plan.seed, name, nodes, support.leader);
@@ -158,7 +163,9 @@ class FaultTrial {
     }
     const { state, reason } = fault;
     const { failure } = this.#faultCheck;
-    const what = `${kind} affects the nodes${stateUnder(kind) === undefined ? '' : ': none answers meanwhile'}`;
+    // A supervisor may start an attached node again at once.
+    const isSilent = this.#expansion.system.attachment === undefined ? stateUnder(kind) !== undefined : stateUnder(kind) === 'paused';
+    const what = `${kind} affects the nodes${isSilent ? ': none answers meanwhile' : ''}`;
     if (failure !== undefined) return { what, works: false, advice: failure.message };
     const notBack = endsNodes(kind) ? undefined : this.#notBack(kind);
     if (notBack !== undefined) return notBack;
