@@ -17,7 +17,7 @@ import { adviceForTotalOutage, type Registration, silentConnections } from '../s
 import type { Replicas } from './replicas.ts';
 import type { RunView } from './run-view.ts';
 import type { CallResult, ScenarioChecks } from './scenario-call.ts';
-import { hasTurn, isLeftToAll, LEFT_TO_ALL, type Obstacle, SILENT_OPTIONS } from './selection.ts';
+import { hasTurn, isLeftToAll, leftToAll, type Obstacle, SILENT_OPTIONS } from './selection.ts';
 
 const PLACES_MAX = 100;
 /** Evidence names at most this many faults one by one. */
@@ -90,17 +90,36 @@ export class ScenarioCase {
     const unmet = this.#missingFaults() ?? this.#unmetNeed(nameOfPlace(place));
     if (!isLeftToAll(view.plan, this.registration)) return unmet ?? this.#declaredObstacle(place, view);
     // `all` would add faults, but nothing that the module does not declare.
-    const allows = (fault: string): boolean => view.allows(fault) || view.systemFaults.some(({ name }) => name === fault);
-    return unmet ?? this.#declaredObstacle(place, { ...view, allows }) ?? LEFT_TO_ALL;
+    const isOfSystem = (fault: string): boolean => view.systemFaults.some(({ name }) => name === fault);
+    const allows = (fault: string): boolean =>
+      view.allows(fault) || (isOfSystem(fault) && this.#options.run.whyImpossible?.(fault) === undefined);
+    return unmet ?? this.#declaredObstacle(place, { ...view, allows }) ?? leftToAll(view.plan);
   }
 
   #declaredObstacle(place: ScenarioPlace, view: FullScenarioView): Obstacle | undefined {
     return this.checks.guard('unavailable', () => {
-      const advice = this.scenario.unavailable?.(place, view);
+      const { result: advice, ofWorld } = this.#askAboutFaults(view, (asked) => this.scenario.unavailable?.(place, asked));
       if (advice === undefined) return undefined;
       if (typeof advice !== 'string') throw this.checks.unexpected('a text or undefined', advice);
-      return { lack: 'it cannot run with this system and these faults', advice };
+      return { lack: 'it cannot run with this system and these faults', advice: ofWorld ?? advice };
     });
+  }
+
+  /** A scenario advises adding the faults that it has asked for in vain. `ofWorld`: why the last of them is impossible here, if it is. */
+  #askAboutFaults<Result>(
+    view: FullScenarioView,
+    ask: (view: FullScenarioView) => Result,
+  ): { result: Result; ofWorld?: string | undefined } {
+    const { whyImpossible } = this.#options.run;
+    if (whyImpossible === undefined) return { result: ask(view) };
+    let ofWorld: string | undefined;
+    const allows = (fault: string): boolean => {
+      const isAllowed = view.allows(fault);
+      if (!isAllowed) ofWorld = whyImpossible(fault) ?? ofWorld;
+      return isAllowed;
+    };
+    const result = ask({ ...view, allows });
+    return { result, ofWorld };
   }
 
   /** One for each name of a place. A module's `places` may depend on the moment, so only its turn counts. */
@@ -200,7 +219,7 @@ export class ScenarioCase {
     }
     const { evidence, kind, attemptsMax = 0, required = false, ...text } = declared;
     const id = `${this.scenario.name}/${name}`;
-    const advice = (obstacle === LEFT_TO_ALL ? obstacle : this.#missingFaults())?.advice ?? text.advice;
+    const advice = (obstacle?.isLeftToAll === true ? obstacle : this.#missingFaults())?.advice ?? text.advice;
     const own = goal(
       { id, ...text, required, ...(this.registration?.group !== 'coverage' && { advice }), ...this.#nameIfOfModule() },
       evidence,
@@ -210,10 +229,11 @@ export class ScenarioCase {
 
   #declaredGoal(place: ScenarioPlace): ScenarioGoal | undefined {
     return this.checks.guard('goal', () => {
-      const declared = this.scenario.goal?.(place, this.view);
+      const { result: declared, ofWorld } = this.#askAboutFaults(this.view, (asked) => this.scenario.goal?.(place, asked));
       if (declared === undefined) return undefined;
       const { what, test, lack, advice } = Object(declared);
-      if ([what, test, lack, advice].every((text) => typeof text === 'string')) return declared;
+      if ([what, test, lack, advice].every((text) => typeof text === 'string'))
+        return ofWorld === undefined ? declared : withoutRemedy(declared, ofWorld);
       throw this.checks.unexpected('undefined, or a goal with the texts what, test, lack and advice', declared);
     });
   }
@@ -256,7 +276,7 @@ export class ScenarioCase {
       const advice = obstacle?.advice ?? declared?.advice ?? this.#adviceAfter(last);
       return { ...common, state: 'not-triggered', detail: declared?.lack ?? this.#lackIn(last) ?? '', advice };
     }
-    const state = obstacle === LEFT_TO_ALL ? 'not-selected' : 'unavailable';
+    const state = obstacle?.isLeftToAll === true ? 'not-selected' : 'unavailable';
     if (obstacle !== undefined) return { ...common, state, detail: obstacle.lack, advice: obstacle.advice };
     const { lack, advice } = this.#whyNoTurn(declared);
     return { ...common, state: 'no-time', detail: declared?.lack ?? lack, advice };
@@ -302,6 +322,10 @@ export class ScenarioCase {
     if (result.lack === undefined) return 'Raise the time limit';
     return `Raise the time limit, or \`timing\` if a failover can stop writes for longer than ${formatDuration(longMs)}`;
   }
+}
+
+function withoutRemedy({ hasRemedy: _, ...declared }: ScenarioGoal, advice: string): ScenarioGoal {
+  return { ...declared, advice };
 }
 
 export function nameOfPlace(place: ScenarioPlace): string {

@@ -9,6 +9,7 @@ import {
   type ScenarioTurn,
   servicesOf,
   turnsIn,
+  worldNamed,
 } from '../core/index.ts';
 import { type Registration, registry, type ScenarioGroup } from '../scenarios/index.ts';
 import type { RunView } from './run-view.ts';
@@ -17,6 +18,8 @@ import type { RunView } from './run-view.ts';
 export interface Obstacle {
   readonly lack: string;
   readonly advice: string;
+  /** Nothing is missing, but a default run has no time for it. */
+  readonly isLeftToAll?: true;
 }
 
 /** With fewer nodes, no majority is left when the leader fails. */
@@ -40,10 +43,11 @@ const ADVICE_FOR_GROUP =
 /** Only the world `namespaces` can drop the packets of a connection. */
 export const SILENT_OPTIONS = '--scenario silent-connections --world namespaces';
 
-export const LEFT_TO_ALL: Obstacle = {
-  lack: 'a default run leaves it out',
-  advice: 'For the other scenarios, use --scenario all or --budget',
-};
+/** On an attached cluster, a budget only gives new seeds. */
+export function leftToAll({ world }: Plan): Obstacle {
+  const advice = `For the other scenarios, use --scenario all${worldNamed(world).startsNodes ? ' or --budget' : ''}`;
+  return { lack: 'a default run leaves it out', advice, isLeftToAll: true };
+}
 
 /** Whether this is a scenario for databases that a default run only names. */
 export function isLeftToAll(plan: Plan, registration: Registration | undefined): boolean {

@@ -165,7 +165,7 @@ class CommandUse {
 
   #notEnded(why: string): FaultlineError {
     const message = `${this.#options.attachment.file}: ${this.#title} may still be in force, so look at the cluster: ${why}.`;
-    return new FaultlineError('fault-not-ended', message);
+    return new FaultlineError('command-not-undone', message);
   }
 
   get #title(): string {

@@ -42,7 +42,7 @@ const lineEnds = /\s*[\r\n\u2028\u2029]\s*/g;
 const HEADLINE_CHARS_MAX = 400;
 
 /** Which part caused a run to end without a result. */
-export type FailureCause = 'service' | 'node' | 'module' | 'description' | 'simulation' | 'harness';
+export type FailureCause = 'service' | 'node' | 'module' | 'description' | 'target' | 'host' | 'simulation' | 'harness';
 
 /** The cause by error code. Every other code is a failure of Faultline or of the machine that it runs on. */
 const causes: Readonly<Record<string, FailureCause>> = {
@@ -65,6 +65,11 @@ const causes: Readonly<Record<string, FailureCause>> = {
   'fault-not-ended': 'module',
   uncaught: 'module',
   'description-mistake': 'description',
+  'attach-refused': 'target',
+  'host-lost': 'host',
+  'lease-expired': 'host',
+  'node-not-started': 'host',
+  'command-not-undone': 'host',
   'cannot-simulate': 'simulation',
   'endless-loop': 'simulation',
 };
@@ -74,6 +79,8 @@ const openings: Readonly<Record<FailureCause, string>> = {
   node: 'Your node ended the run',
   module: "Your system's module made a mistake",
   description: 'The description of your system has a mistake',
+  target: 'The cluster was not attached',
+  host: 'Faultline lost control of the attached cluster',
   simulation: 'The simulation stopped',
   harness: 'The harness itself failed',
 };
