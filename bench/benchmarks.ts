@@ -14,6 +14,7 @@ const LARGE_YOUNG_HEAP = '--max-semi-space-size=32';
 
 export const benchmarks: Readonly<Record<string, Benchmark>> = {
   applications: { runner: 'tsx', file: 'applications.ts', measures: 'the planted bugs found in applications, and false alarms' },
+  attach: { runner: 'tsx', file: 'attach.ts', measures: 'runs on attached clusters, and how soon hosts undo their faults' },
   calls: { runner: 'tsx', file: 'calls.ts', measures: "the cost of recording an application's calls" },
   checker: { runner: 'node', file: 'checker.mjs', measures: 'the time and memory of the checkers' },
   comparisons: { runner: 'zx', file: 'comparisons.mjs', measures: 'the algorithms of the lessons beside Raft' },

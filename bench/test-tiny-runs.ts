@@ -43,6 +43,11 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     prints: /\| etcd-watch-delete \| known beforehand \| this \| (?!broken)\w+ \|.*[01] of 1 found by a default run/s,
     mayMissBug: true,
   },
+  attach: {
+    args: ['--runs=1', '--only=stale-reads', '--time-limit=2s'],
+    prints: /caught in [01] of 1/,
+    mayMissBug: true,
+  },
   steps: { args: ['--time-limit=500ms', '--rounds=1'], prints: /median ratio \d+\.\d\d/ },
   calls: { args: ['--seconds=0.5', '--rounds=1'], prints: /median ratio \d+\.\d\d.*5 s: recording holds -?[\d.]+ MB/s },
   gate: {

@@ -1,3 +1,4 @@
+import { hasLab } from '../src/e2e/support/test-lab.ts';
 import { afterAll, it } from 'vitest';
 import { hasProgram } from '../nodes/test-programs.ts';
 import { makeFolder } from '../src/test-resources.ts';
@@ -8,6 +9,7 @@ afterAll(remove);
 
 it.for(Object.entries(runsWithClusters))('%s prints its figures', async ([name, run], { skip }) => {
   skip(name === 'images' && !hasProgram('busybox', ['true']));
+  skip(name === 'attach' && !hasLab('ssh'));
   skip(name === 'released' && !hasProgram('etcd'));
   await expectFigures(folder, name, run);
 });

@@ -1,4 +1,5 @@
 /** `--attach`: reads its file, and refuses the options that need nodes of our own. */
+import { resolve } from 'node:path';
 import { type Attachment, attachedWorld, badInput, kebabCase, type WorldName } from '../../core/index.ts';
 import { readAttachFile } from '../../suite/index.ts';
 import type { RunFlags } from './options.ts';
@@ -21,7 +22,7 @@ const refusedOptions: Readonly<Partial<Record<keyof RunFlags, string>>> = {
 
 type AttachFlags = Partial<Pick<RunFlags, 'attach' | 'world'>>;
 
-/** The file is read once for each command, so all its runs test the same cluster. */
+/** The file is read once, because it may be a pipe. */
 const read = new Map<string, Attachment>();
 
 /** Undefined without `--attach`. */
@@ -33,8 +34,8 @@ export function attachmentOf(flags: AttachFlags): Attachment | undefined {
     const isDefault = value === undefined || (Array.isArray(value) && value.length === 0) || (name === 'jobs' && value === 1);
     if (!isDefault) throw badInput('attach-conflict', `--${kebabCase(name)}: expected no such option with --attach, because ${why}`);
   }
-  const attachment = read.get(file) ?? readAttachFile(file);
-  read.set(file, attachment);
+  const attachment = read.get(resolve(file)) ?? readAttachFile(file);
+  read.set(resolve(file), attachment);
   return attachment;
 }
 
