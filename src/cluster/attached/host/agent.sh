@@ -51,7 +51,7 @@ take_lock() {
   user=$(id -u)
   if [ "$user" = 0 ] && [ -w /run ]; then dir=/run/faultline; else dir=/tmp/faultline-$user; fi
   read_clock
-  began=$now changes=0 last_beat=
+  began=$now ending_at=$now changes=0 last_beat=
   # The lock on /proc needs no file, and is the same for all users. The lock on the folder matters if containers share that folder.
   exec 8< /proc
   while :; do
@@ -76,14 +76,15 @@ make_folder() {
   case $(ls -ld "$dir") in drwx--[-S]---*) ;; *) return 1 ;; esac
 }
 
+# A holder without `active` is undoing its faults, which may take as long as a start. Any other ends within a lease, or not soon.
 holder_may_end() {
   if read -r beat 2> /dev/null < "$dir/beat" && [ "$beat" != "$last_beat" ]; then
     last_beat=$beat
     changes=$((changes + 1))
   fi
   read_clock
-  if [ -n "$holder" ] && ! exists "$dir"/active-*; then limit_s=$start_s; else limit_s=$((lease_s + 2)); fi
-  [ $changes -lt 5 ] && [ $((now - began)) -lt $((limit_s * 100)) ]
+  if [ -n "$holder" ] && ! exists "$dir"/active-*; then ending_at=$now; fi
+  [ $changes -lt 5 ] && [ $((now - ending_at)) -lt $(((lease_s + 2) * 100)) ] && [ $((now - began)) -lt $((start_s * 100)) ]
 }
 
 # Finishes what an earlier run has left, if its watchdog was killed too, and starts ours.
@@ -140,13 +141,9 @@ close_host() {
   exec 8<&- 9<&-
 }
 
-# Calls a function of this file in a new session, which no signal to our process group reaches. A background command ignores SIGINT and
-# SIGQUIT, and a node that it starts must not inherit that.
+# Calls a function of this file in a new session, which no signal to our process group reaches.
 spawn() {
-  (
-    trap - INT QUIT
-    exec setsid sh "$dir/agent.sh" "$token" "$dir" "$lease_s" "$signal_s" "$start_s" "$@"
-  ) < /dev/null &
+  setsid sh "$dir/agent.sh" "$token" "$dir" "$lease_s" "$signal_s" "$start_s" "$@" < /dev/null &
 }
 
 # ---- Jobs ----
@@ -251,10 +248,17 @@ kill_by_command() {
   if [ $code = 0 ]; then fail not-gone "${node%:*}"; else fail "exit $code" "$(tail -n 5 "$job.out")"; fi
 }
 
-# The output goes to a file, so a daemon that inherits it holds none of our pipes.
 start_node() {
-  sh "$job.start" > "$job.out" 2>&1 || { fail "exit $?" "$(tail -n 5 "$job.out")"; return; }
+  run_start "$job" || { fail "exit $?" "$(tail -n 5 "$job.out")"; return; }
   rm -f "$dir/undo-kill-$1".*
+}
+
+# Runs $1.start. The output goes to a file, so a daemon that inherits it holds none of our pipes. As a background command, a job ignores
+# SIGINT and SIGQUIT, and only GNU's `env` can keep the daemon from inheriting that.
+run_start() {
+  with_signals='env --default-signal=INT,QUIT'
+  $with_signals true 2> /dev/null || with_signals=
+  $with_signals sh "$1.start" > "$1.out" 2>&1
 }
 
 follow_logs() {
@@ -408,7 +412,7 @@ undo_kills() {
 start_again() {
   await "$start_s" jobs_are_gone "$dir"/job-*.runs-start-"${1##*-}" || return
   [ -e "$1.start" ] || return
-  if sh "$1.start" > "$1.out" 2>&1 || identify "$(sh "$1.pid")"; then rm -f "$1".*; fi
+  if run_start "$1" || identify "$(sh "$1.pid")"; then rm -f "$1".*; fi
 }
 
 # Kills all processes of the jobs in these files, and waits until they are gone.

@@ -80,7 +80,7 @@ export function describeNftProblem({ label }: HostSettings, { result, lines }: R
 }
 
 /** `action` completes "cannot", like "pause n1". */
-export function refused({ label }: HostSettings, action: string, { result, lines }: Refusal): FaultlineError {
+export function refused({ label, runId }: HostSettings, action: string, { result, lines }: Refusal): FaultlineError {
   const detail = lines.join(' ').trim().slice(0, QUOTED_CHARACTERS_MAX);
   const input = (code: string, reason: string): FaultlineError => badInput(code, `cannot ${action} on ${label}: ${reason}`);
   const failure = (code: string, reason: string): FaultlineError => new FaultlineError(code, `cannot ${action} on ${label}: ${reason}`);
@@ -93,6 +93,7 @@ export function refused({ label }: HostSettings, action: string, { result, lines
         `the host lacks ${detail}. Hosts need a POSIX shell, its basic tools, and flock and setsid of util-linux`,
       );
     case 'held': {
+      if (detail === runId) return input('host-held', 'this run holds the host already. Give nodes on one host the same `exec`');
       const holder = detail === '' ? 'a run of another user' : `the run ${detail}`;
       return input('host-held', `${holder} holds this host. Wait until that run has ended, or stop it`);
     }
