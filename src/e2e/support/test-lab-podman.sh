@@ -2,7 +2,7 @@
 export CONTAINERS_CONF="$LAB/podman.conf" TMPDIR=/run
 clients=/dev/null
 for argument in "$@"; do
-  case $argument in n[0-9]) clients=$LAB/$argument/clients ;; esac
+  if [ -e "$LAB/$argument/clients" ]; then clients=$LAB/$argument/clients; fi
 done
 # Podman is a child of this shell, because nsenter would stop together with its own child.
 sh -c 'echo $$ >> "$0"; exec podman "$@"' "$clients" "$@"

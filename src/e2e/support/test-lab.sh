@@ -53,6 +53,7 @@ start_podman_hosts() {
 # A root file system with busybox, and with the listed programs and their libraries.
 make_image() {
   mkdir -p "$1/bin" "$1/etc"
+  printf '%s\n' root:x:0:0::/:/bin/sh nobody:x:65534:65534::/:/bin/false > "$1/etc/passwd"
   for program in $(cat programs); do
     file=$(command -v "$program")
     cp -L "$file" "$1/bin"

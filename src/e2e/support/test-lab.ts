@@ -180,8 +180,9 @@ async function startNamespaces(folder: string, args: readonly string[]): Promise
   };
 }
 
-async function output([file = '', ...args]: readonly string[]): Promise<string> {
-  const { stdout } = await promisify(execFile)(file, args, { env: { PATH: `${PATH}:/bin` }, timeout: deadline.timeout });
+/** In its own session, a command that signals its process group cannot reach the test. */
+async function output(command: readonly string[]): Promise<string> {
+  const { stdout } = await promisify(execFile)('setsid', command, { env: { PATH: `${PATH}:/bin` }, timeout: deadline.timeout });
   return stdout.trim();
 }
 
