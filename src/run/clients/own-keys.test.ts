@@ -95,7 +95,7 @@ describe('the keys of an attached run', () => {
       const keys = new Set<string>();
       let memory: Json | undefined;
       const perform = (operation: Operation): void => {
-        if (changesAllKeys(workload.operations[operation.f] ?? expect.unreachable())) return;
+        if (changesAllKeys(workload.operations[operation.f])) return;
         const result = attempt(operation);
         expect(result).toEqual(local.answer(operation));
         if (result.type === 'ok') memory = workload.remember?.(memory, operation, result);

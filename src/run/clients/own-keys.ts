@@ -84,8 +84,8 @@ function wrapClient(client: Client, renames: boolean, { keyPrefix, clock, operat
 }
 
 /** Such an operation, like a compaction, is never sent to an attached cluster. */
-export function changesAllKeys({ coversAllKeys, readOnly }: OperationKind): boolean {
-  return coversAllKeys === true && readOnly !== true;
+export function changesAllKeys(kind: OperationKind | undefined): boolean {
+  return kind?.coversAllKeys === true && kind.readOnly !== true;
 }
 
 function whyNotRenamed(system: ResolvedSystem, workload: Workload): string | undefined {

@@ -46,6 +46,7 @@ import {
 import { checkSchedule, type FaultSupport, supportOf, type UnmetNeed, unmetByRandomFault, unmetNeed } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
+import { changesAllKeys } from '../clients/own-keys.ts';
 import { blindCheckersOf, requireAttachable } from './attached-system.ts';
 import { withCore, withDefaultCore } from './draw-core.ts';
 import { faultsOf } from './faults.ts';
@@ -236,7 +237,7 @@ function levelOf(
   );
 }
 
-/** Leaves out the operations that the system's client does not support. */
+/** Leaves out the operations that the system's client does not support, and those that would change the other data of an attached cluster. */
 function supported(system: ResolvedSystem, { operations: kinds, checkers }: Workload, workload: WorkloadPlan): WorkloadPlan {
   const { name } = system;
   const { operations, onlyWorkloads } = system.catalog;
@@ -245,8 +246,9 @@ function supported(system: ResolvedSystem, { operations: kinds, checkers }: Work
       'unsupported-workload',
       `expected a workload of "${name}" (${onlyWorkloads.join(', ')}), got "${workload.name}". --workload or a suite chooses it.`,
     );
-  if (operations === undefined) return workload;
-  const mix = Object.fromEntries(Object.entries(workload.mix).filter(([f]) => operations.includes(f)));
+  const allowed = Object.entries(workload.mix).filter(([f]) => system.attachment === undefined || !changesAllKeys(kinds[f]));
+  if (operations === undefined) return { ...workload, mix: Object.fromEntries(allowed) };
+  const mix = Object.fromEntries(allowed.filter(([f]) => operations.includes(f)));
   const drawn = (weights: WorkloadPlan['mix']): string[] => Object.keys(weights).filter((f) => (weights[f] ?? 0) > 0);
   const changes = (f: string): boolean => kinds[f]?.readOnly !== true;
   // A client of registers also has the `read` of `bank`, which proves nothing without transfers.

@@ -1,0 +1,14 @@
+import { afterAll, it, onTestFinished } from 'vitest';
+import { hasProgram } from '../../../nodes/test-programs.ts';
+import { makeFolder } from '../support/test-cli.ts';
+import { expectTwoPasses } from './test-attached-runs.ts';
+import { startEtcd } from './test-running-servers.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+
+it.runIf(hasProgram('etcd'))('an attached etcd passes twice on the same data, and keeps its foreign keys', async () => {
+  const servers = await startEtcd(folder.path);
+  onTestFinished(() => servers.stop());
+  await expectTwoPasses({ folder: folder.path, system: 'etcd', workload: 'kv', servers });
+});
