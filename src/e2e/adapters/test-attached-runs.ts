@@ -27,9 +27,9 @@ export async function expectTwoPasses(run: AttachedRun): Promise<void> {
   await expectPass(run);
   await expectPass(run);
   expect(await servers.foreignData()).toEqual(foreignData);
-  // A lock leaves no key behind.
+  // These two workloads may delete all their keys.
   const added = (await servers.prefixes()).filter((prefix) => !earlier.includes(prefix));
-  if (run.workload !== 'lock') expect(added).toHaveLength(2);
+  if (!['lock', 'watch'].includes(run.workload)) expect(added).toHaveLength(2);
 }
 
 export async function expectPass(run: AttachedRun): Promise<void> {
@@ -40,7 +40,9 @@ export async function expectPass(run: AttachedRun): Promise<void> {
 export async function runAttached(run: AttachedRun): Promise<CampaignSummary & { readonly stderr: string }> {
   const { folder, system, workload, servers, ports = servers.ports, env } = run;
   const nodes = Object.fromEntries(ports.map((port, i) => [`n${i + 1}`, `${host}:${port}`]));
-  const suite = { name: workload, system, workload, concurrency: 6, rate: 60, timeLimit: '2s', ...timeouts, limits: { minOk: 100 } };
+  // A client that waits for a lock would use up the long timeouts.
+  const concurrency = workload === 'lock' ? 1 : 6;
+  const suite = { name: workload, system, workload, concurrency, rate: 60, timeLimit: '2s', ...timeouts, limits: { minOk: 100 } };
   writeFileSync(join(folder, 'staging.yaml'), JSON.stringify({ name: 'staging', nodes, identity: 'echo staging' }));
   writeFileSync(join(folder, 'suite.yaml'), JSON.stringify(suite));
   const args = ['run', 'suite.yaml', '--attach', 'staging.yaml', '--nemesis', 'none', '--seed', '1', '--reporter', 'json'];
