@@ -1,8 +1,9 @@
 /** The adapters `etcd` and `postgres` on clusters that already run, and that hold foreign data with the names of ours. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
+import { packageUrl } from '../../core/index.ts';
 import { latestRun, makeFolder } from '../support/test-cli.ts';
 import { type AttachedRun, expectPass, expectTwoPasses, runAttached } from './test-attached-runs.ts';
 import { canStartPostgres, type RunningEtcd, type RunningPostgres, startEtcd, startPostgres } from './test-running-servers.ts';
@@ -11,6 +12,24 @@ const folder = makeFolder();
 afterAll(() => folder.remove());
 
 const STRANGER_PAUSE_MS = 20;
+
+const plainModule = `
+  import { defineSystem, error, httpClient, ok } from '${packageUrl('dist/src/system/index.js')}';
+  export default defineSystem({
+    name: 'mine',
+    status: '/version',
+    operations: ['read', 'write'],
+    client: httpClient({
+      request({ key, value, readOnly }) {
+        const body = readOnly ? { key: btoa(key) } : { key: btoa(key), value: btoa(value) };
+        return { method: 'POST', path: readOnly ? '/v3/kv/range' : '/v3/kv/put', body };
+      },
+      result(operation, { status, body }) {
+        if (status !== 200) return error('internal');
+        return ok(body.count === '1' ? atob(body.kvs[0].value) : null);
+      },
+    }),
+  });`;
 
 describe.runIf(hasProgram('etcd'))('etcd', () => {
   let servers: RunningEtcd;
@@ -31,6 +50,11 @@ describe.runIf(hasProgram('etcd'))('etcd', () => {
     keepWriting();
     await expectTwoPasses(run(workload));
     await expect(servers.post('kv/range', { key: btoa('k0'), revision: '2' })).resolves.toMatchObject({ count: '1' });
+  });
+
+  it('passes twice with a module that knows nothing of prefixes', async () => {
+    writeFileSync(join(folder.path, 'mine.mjs'), plainModule);
+    await expectTwoPasses({ ...run('register'), system: './mine.mjs' });
   });
 
   it('passes watch while a stranger compacts', async () => {
