@@ -238,7 +238,7 @@ function isEntry(file: string, target: string): boolean {
   // The index.ts of this module is what users import, so the harness has a second entry.
   if (file.startsWith('src/') && target === 'src/system/resolve.ts') return true;
   // The Cluster interface is the face of its folder; a world is below it and may import it directly.
-  if (file.startsWith('src/cluster/') && target === 'src/cluster/cluster.ts') return true;
+  if (file.startsWith('src/cluster/') && ['src/cluster/cluster.ts', 'src/cluster/capabilities.ts'].includes(target)) return true;
   return /^nodes\/(adapters\/)?[^/]+\/system\.ts$/.test(target) || /^workloads\/[^/]+$/.test(target);
 }
 

@@ -11,6 +11,7 @@ const root = fileURLToPath(new URL('.', import.meta.url));
 const common: Readonly<Record<string, string>> = {
   leader: 'faults can be aimed at the leader of any system',
   follower: 'and at those that do not lead',
+  prepare: 'the field with which any module creates the tables of an attached run',
   snapshot: 'a purpose that a fault of any system can have',
   membership: 'and another one',
   append: 'an operation of the workload kv, and the mode of a file',

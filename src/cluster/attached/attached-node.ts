@@ -82,7 +82,7 @@ export class AttachedNode {
     const bound = readyBound(readyTimeoutMs);
     const failure = await this.awaitAnswer(bound);
     if (failure !== undefined) {
-      const advice = 'Correct the address, or start the node: Faultline does not. The fields `ready` and `status` say how it is asked.';
+      const advice = 'Check its address and login, and that it runs: Faultline does not start it. The fields `ready` and `status` say how it is asked.';
       throw refusal(`${attachment.file}: ${this.#title} did not answer ${withinBound(bound)}: ${failure.reason}. ${advice}`);
     }
     if (this.#remote === undefined) return;

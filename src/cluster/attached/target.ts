@@ -45,7 +45,10 @@ function openHostOf(node: NodeId, command: string, { attachment, runId, guard, l
   const { folder, name, identity } = attachment;
   return openHost({
     label: `the host of ${node}`,
-    exec: ['sh', '-c', `${command} "$@"`, 'exec'],
+    // A shell that stayed in between would leave the program behind when it is killed.
+    exec: ['sh', '-c', `${/[;&|(\n]/.test(command) ? '' : 'exec env '}${command} "$@"`, 'exec'],
+    // A command may begin with a variable that holds a password.
+    program: /^[\w./-]+(?=\s|$)/.exec(command)?.[0] ?? 'exec',
     cwd: folder,
     name,
     ...(identity !== undefined && { identity: commandForNode(identity, attachment, node) }),

@@ -103,7 +103,7 @@ export async function startLongFault(lab: Lab, folder: string, kind: BuiltInFaul
 
 /** What a fault has changed on a host: our rules, a stopped process, or none. Empty if the host is whole. */
 export function damageOn(lab: Lab, node: string): Promise<string> {
-  const state = 'cut -d " " -f 3 /proc/$(cat /run/node.pid)/stat 2>&-';
+  const state = 'test -s /run/node.pid && cut -d " " -f 3 /proc/$(cat /run/node.pid)/stat 2>&-';
   const ofProcess = `case "$(${state})" in T) echo pause ;; Z | '') echo kill ;; esac`;
   return lab.on(node, `nft list ruleset | grep -q 'saddr.*drop' && echo partition; ${ofProcess}`);
 }

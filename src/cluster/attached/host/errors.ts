@@ -163,8 +163,8 @@ function describeEnding(settings: HostSettings, ending: Ending): string {
   }
 }
 
-function programOf({ exec }: HostSettings): string {
-  return `\`${basename(exec[0] ?? '')}\``;
+function programOf({ exec, program = exec[0] }: HostSettings): string {
+  return `\`${basename(program ?? '')}\``;
 }
 
 /** A program may repeat an argument that it does not understand, or only the value after its `=`. */

@@ -8,6 +8,8 @@ export interface HostSettings {
   readonly label: string;
   /** Runs its further arguments on the host and passes stdin on, like `['ssh', 'db1', 'sudo']`. Messages show only its first word. */
   readonly exec: readonly string[];
+  /** For messages, if a shell starts the user's program. Default: the first word of `exec`. */
+  readonly program?: string;
   /** Where `exec` is started. */
   readonly cwd: string;
   /** What the mark must say. */
