@@ -96,6 +96,71 @@ describe('asyncClient', () => {
   });
 });
 
+describe('asyncClient with a slow `open`', () => {
+  /** Each `open` ends when the test says so. */
+  function slowRig() {
+    const opens: { resolve(): void; reject(error: Error): void }[] = [];
+    const warnings: string[] = [];
+    const usedWires: number[] = [];
+    const made = rig({
+      opening: () => new Promise((resolve, reject) => opens.push({ resolve, reject })),
+      async attempt({ number }) {
+        usedWires.push(number);
+        return ok();
+      },
+      warn: (message) => warnings.push(message),
+    });
+    async function timeOut(): Promise<void> {
+      void made.attempt('n1');
+      await turns();
+      made.client.abandon();
+    }
+    return { ...made, opens, warnings, usedWires, timeOut };
+  }
+
+  it('keeps the connection for the next attempt, never makes the abandoned one, and names the setting', async () => {
+    const { attempt, opens, warnings, usedWires, timeOut } = slowRig();
+    await timeOut();
+    const next = attempt('n1');
+    opens[0]?.resolve();
+    expect([await next, opens.length, usedWires]).toEqual([ok(), 1, [0]]);
+    expect(warnings).toEqual([expect.stringContaining('`attemptTimeout`')]);
+  });
+
+  it('opens another after two timeouts, and closes the one that arrives second', async () => {
+    const { attempt, opens, wires, timeOut } = slowRig();
+    await timeOut();
+    await timeOut();
+    const next = attempt('n1');
+    await turns();
+    opens[1]?.resolve();
+    expect(await next).toEqual(ok());
+    opens[0]?.resolve();
+    await turns();
+    expect(wires.map(({ isClosed }) => isClosed)).toEqual([false, true]);
+  });
+
+  it('still uses the first connection if it takes many attempts to open', async () => {
+    const { attempt, opens, timeOut } = slowRig();
+    for (let i = 0; i < 5; i += 1) await timeOut();
+    const next = attempt('n1');
+    opens[1]?.reject(new Error('too late to matter'));
+    opens[0]?.resolve();
+    expect([await next, opens.length]).toEqual([ok(), 3]);
+  });
+
+  it('opens anew if the kept `open` has failed between two attempts', async () => {
+    const { attempt, opens, timeOut } = slowRig();
+    await timeOut();
+    opens[0]?.reject(new Error('handshake failed'));
+    await turns();
+    const next = attempt('n1');
+    await turns();
+    opens[1]?.resolve();
+    expect(await next).toEqual(ok());
+  });
+});
+
 interface Rig {
   readonly opening?: () => Promise<void>;
   readonly attempt: (wire: Wire, count: number) => Promise<AttemptResult>;

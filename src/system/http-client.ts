@@ -20,6 +20,7 @@ import {
 } from '../core/index.ts';
 import { type ClientContext, completeContext } from './deprecated.ts';
 import { classOfMistake, named, Unexpected, withThrown } from './module-failure.ts';
+import { Opening, slowOpenWarning } from './opening.ts';
 import { aFunction, problemsIn, type Schema } from './schemas.ts';
 import { TextAnswers, type Translation } from './text-answers.ts';
 import { shown } from './values.ts';
@@ -186,7 +187,10 @@ function expectRequest(unchecked: HttpRequest): Request {
 
 /** `Context`: the further arguments that the callbacks take. */
 export interface AsyncClientOptions<Connection, Context extends unknown[] = []> {
-  /** Opens a connection to a node. If this fails, the attempt certainly had no effect. The function must not retry by itself. */
+  /**
+   * Opens a connection to a node. If this fails, the attempt certainly had no effect. The function must not retry by itself. A connection
+   * that opens after its attempt has timed out serves the next attempt.
+   */
   open(address: Address, node: NodeId, ...context: Context): Promise<Connection>;
   /**
    * Makes one attempt. If it throws, the effect of the attempt is unknown; return an error to say more. After a throw, an indefinite
@@ -221,12 +225,14 @@ export function asyncClient<Connection, Config = JsonObject>(
 class AsyncClient<Connection, Config> implements Client {
   readonly #options: AsyncClientOptions<Connection, [CallContext<Config>]>;
   readonly #context: CallContext<Config>;
-  readonly #connections = new Map<NodeId, Promise<Connection>>();
+  readonly #connections = new Map<NodeId, Opening<Connection>>();
   /** Number of the current attempt: results of earlier attempts are ignored. */
   #number = 0;
   #current: NodeId | undefined;
   /** What `close` threw, if no state of a connection explains it. The next attempt reports it. */
   #closeMistake: unknown;
+  /** Once a connection has opened, a slow `open` is the effect of a fault, and needs no warning. */
+  #hasConnected = false;
 
   constructor(options: AsyncClientOptions<Connection, [CallContext<Config>]>, context: CallContext<Config>) {
     this.#options = options;
@@ -247,8 +253,14 @@ class AsyncClient<Connection, Config> implements Client {
 
   abandon(): void {
     this.#number += 1;
-    if (this.#current !== undefined) this.#drop(this.#current);
+    const node = this.#current;
     this.#current = undefined;
+    if (node === undefined) return;
+    const opened = this.#connections.get(node);
+    if (opened?.isPending !== true) return this.#drop(node);
+    // Nothing was sent on this connection, so the next attempt can use it.
+    opened.timedOut();
+    if (!this.#hasConnected) this.#context.warn?.(slowOpenWarning);
   }
 
   close(): void {
@@ -263,7 +275,8 @@ class AsyncClient<Connection, Config> implements Client {
     const opened = this.#connectionTo(node);
     let connection: Connection;
     try {
-      connection = await opened;
+      connection = await opened.connection;
+      this.#hasConnected = true;
     } catch (error) {
       // The address of a node that is down refuses connections. That needs no explanation.
       if (Object(error).code !== 'ECONNREFUSED') this.#warn(error);
@@ -283,10 +296,11 @@ class AsyncClient<Connection, Config> implements Client {
     }
   }
 
-  #connectionTo(node: NodeId): Promise<Connection> {
-    return getOrInsert(this.#connections, node, () =>
-      this.#addressOf(node).then((address) => this.#options.open(address, node, this.#context)),
-    );
+  #connectionTo(node: NodeId): Opening<Connection> {
+    const open = (): Promise<Connection> => this.#addressOf(node).then((address) => this.#options.open(address, node, this.#context));
+    const opened = getOrInsert(this.#connections, node, () => new Opening(open, (spare) => void this.#close(spare)));
+    opened.demand();
+    return opened;
   }
 
   #addressOf(node: NodeId): Promise<Address> {
@@ -307,14 +321,18 @@ class AsyncClient<Connection, Config> implements Client {
   #drop(node: NodeId): void {
     const opened = this.#connections.get(node);
     this.#connections.delete(node);
-    opened
-      ?.then(
-        (connection) => this.#options.close(connection),
-        () => {},
-      )
-      .catch((error: unknown) => {
-        if (classOfMistake(error) === 'ReferenceError') this.#closeMistake ??= error;
-      });
+    opened?.connection.then(
+      (connection) => this.#close(connection),
+      () => {},
+    );
+  }
+
+  async #close(connection: Connection): Promise<void> {
+    try {
+      await this.#options.close(connection);
+    } catch (error) {
+      if (classOfMistake(error) === 'ReferenceError') this.#closeMistake ??= error;
+    }
   }
 }
 

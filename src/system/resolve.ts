@@ -17,6 +17,7 @@ export { checkFields, checkSystem, completeFields } from './define-system.ts';
 /** @internal Left out of the declarations, because its type needs Zod, which users do not install. */
 export { fields, type YamlForm } from './fields.ts';
 export { FunctionFailure, Guard, mistakeIn, whereOf, withThrown } from './module-failure.ts';
+export { slowOpenWarning } from './opening.ts';
 export { type Reading, type RunMoment, TypeErrors } from './type-errors.ts';
 
 type Failed = (error: FaultlineError) => void;
