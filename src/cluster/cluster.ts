@@ -57,8 +57,11 @@ export interface Cluster {
   lost(node: NodeId): string | undefined;
   /** A client thread's connection to a node. The rules of both links apply to it. */
   connect(thread: ThreadId, node: NodeId): Connection;
-  /** The address that a client thread must dial so that the rules of its links apply. Absent for simulated nodes over `Env`. */
-  address?(thread: ThreadId, node: NodeId, done: (error: Error | undefined, address?: Address) => void): void;
+  /**
+   * The address that a client thread must dial so that the rules of its links apply. Absent for simulated nodes over `Env`. `dialler` is
+   * `program` if another process dials it, whose connections show their thread only by the address that they dial.
+   */
+  address?(thread: ThreadId, node: NodeId, done: (error: Error | undefined, address?: Address) => void, dialler?: 'program'): void;
   /** See `ClientContext`. */
   readonly directAddress?: ClientContext['directAddress'];
   readonly processEnv?: ClientContext['processEnv'];

@@ -148,11 +148,11 @@ export interface ServiceNodes {
 
 /** Clients */
 export interface ServiceClient {
-  /** Required. Opens the client of one client thread. `httpClient`, `asyncClient` and `keyValueClient` return such a function. */
+  /** Required. Opens the client of one client thread. `httpClient`, `asyncClient`, `keyValueClient` and `programClient` return such a function. */
   client(context: ClientContext): Client;
   /**
-   * `stream` if the client speaks a protocol that Faultline cannot read, so that `lost-answers` is drawn only if you name it. `httpClient` and
-   * `asyncClient` set it; give it only if you wrap their function.
+   * `stream` if the client speaks a protocol that Faultline cannot read, so that `lost-answers` is drawn only if you name it. `httpClient`,
+   * `asyncClient` and `programClient` set it; give it only if you wrap their function.
    */
   readonly transport?: 'http' | 'stream';
   /** As a [service](../guides/applications.md): what others get as `{NAME.url}`, with `{address}` for its host and port. Default: `http://{address}`. */

@@ -95,6 +95,11 @@ export interface ClientContext {
   recordCall?(message: ClientMessage): void;
   /** Begins the timeout of the open attempt again, for an operation that is a series of independent requests. */
   renewTimeout?(): void;
+  /**
+   * Returns this thread's client of the run's client program, which the first call starts. Absent in the simulation.
+   * @internal Modules use `programClient`.
+   */
+  openProgram?(command: ProgramCommand, context: ClientContext): Client;
 }
 
 /** The address of a listener. */

@@ -48,9 +48,10 @@ import type { CallRecorder } from './calls/call-recorder.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
 import { isLivenessFinding, starvationOf } from './checks/starvation.ts';
+import { ClientProgram } from './client-program/client-program.ts';
 import { Recorder } from './clients/recorder.ts';
 import { seesLinks } from './goals/activity.ts';
-import { processGoals, undeclaredPortGoal } from './goals/cluster-goals.ts';
+import { discoveryGoals, processGoals, undeclaredPortGoal } from './goals/cluster-goals.ts';
 import { describeUpgrades } from './goals/upgrades.ts';
 import { brokenResult, type RunPhasesResult } from './phases/phases-result.ts';
 import { printWarning } from './phases/print-warning.ts';
@@ -133,6 +134,7 @@ class LocalRun {
   readonly #secrets: Secrets;
   readonly #system: RunSystem;
   readonly #exhaustion: ExhaustionWatch;
+  readonly #clientProgram: ClientProgram;
   readonly #wallStart = performance.now();
   /** One of the two is set once the cluster is open. */
   #local: LocalCluster | undefined;
@@ -162,6 +164,15 @@ class LocalRun {
     this.#writer = writer;
     this.#exhaustion = new ExhaustionWatch(plan, writer, (error) => this.#phases?.fail(error));
     this.#secrets = new Secrets({ ...options.environment, ...tokensOf(credentials) }, declarationsOf(plan, system));
+    this.#clientProgram = new ClientProgram({
+      plan,
+      system,
+      runId: writer.runId,
+      runFolder: writer.dir,
+      secrets: this.#secrets,
+      environment: options.environment,
+      failed: (error) => this.#system.fail(error),
+    });
     this.#decisions = new DecisionLog(plan);
     this.#record = new RunRecord({
       decisions: this.#decisions,
@@ -195,8 +206,10 @@ class LocalRun {
       cpuWaits: this.#cpuWaits,
     });
     this.#exhaustion.inspectNodes();
+    const logError = await this.#clientProgram.close();
     await Promise.all(this.#looks.values());
-    const ofProcesses = this.#goalsOfWorld();
+    const escapesFaults = this.#clientProgram.isUsed && this.#traffic().proxiesClients;
+    const ofProcesses = [...this.#goalsOfWorld(), ...(escapesFaults ? discoveryGoals(this.#system.system) : [])];
     const closeError = cluster === undefined ? undefined : await closed(cluster);
     // A host may have been lost for some time before that was noticed.
     const loss = this.#attached?.loss();
@@ -215,7 +228,7 @@ class LocalRun {
       outcome: {
         ...outcome,
         remarks: [remark ?? [], upgrades, outcome.remarks, cluster?.remarks() ?? [], variablesRemark(this.#options.plan)].flat(),
-        ...defined({ broken: outcome.broken ?? closeError }),
+        ...defined({ broken: outcome.broken ?? closeError ?? logError }),
       },
       results,
     };
@@ -268,6 +281,7 @@ class LocalRun {
       warn: (message) => printWarning(this.#secrets.mask(message)),
       hide: (secret) => this.#secrets.hide(secret),
       recordCall: this.#calls?.client.bind(this.#calls),
+      clientProgram: this.#clientProgram,
       counts: record.counts,
       decisions: this.#decisions,
       violationFound: () => this.#findings > 0,

@@ -140,6 +140,7 @@ export {
 } from './guard-workload.ts';
 export { type AsyncClientOptions, asyncClient, type HttpClientOptions, type HttpRequest, httpClient } from './http-client.ts';
 export { attemptOnKey, type KeyValueClientOptions, keyValueClient } from './key-value-client.ts';
+export { type ProgramClientOptions, programClient } from './program-client.ts';
 export type { Protocol, ProtocolLaunch, ProtocolMessage } from './protocol.ts';
 export {
   /** @deprecated Internal to Faultline, which checks what a module returns itself. */

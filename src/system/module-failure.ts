@@ -6,6 +6,8 @@ import type { Reading, TypeErrors } from './type-errors.ts';
 import { shown } from './values.ts';
 
 const code = 'system-module-failed';
+/** Errors with these codes say already what is wrong. */
+const keptCodes = [code, descriptionMistake, 'platform-unsupported', 'cannot-simulate'];
 /** How many lines of a stack trace a message shows. */
 const STACK_LINES = 4;
 /** The folder of Faultline's built code, as a URL and as a path. */
@@ -74,7 +76,7 @@ export function mistakeIn(from: string, result: AttemptResult): FaultlineError |
  */
 export function moduleFailure(from: string, name: string, error: unknown, hint?: string): FaultlineError {
   if (error instanceof FunctionFailure) return moduleFailure(from, error.function, error.thrown, hint);
-  if (error instanceof FaultlineError && [code, descriptionMistake, 'platform-unsupported'].includes(error.code)) return error;
+  if (error instanceof FaultlineError && keptCodes.includes(error.code)) return error;
   const what = error instanceof Unexpected ? `${name} returned an invalid value: ${error.message}` : `${name} threw: ${whereOf(error)}`;
   const message = `${from}: ${what}${hint === undefined ? '' : `\n${hint}`}`;
   return new FaultlineError(code, message, { cause: error });

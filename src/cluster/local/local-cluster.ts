@@ -468,10 +468,10 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       drive.atFinish(() => connection.close());
       return connection;
     },
-    address(thread, node, done) {
+    address(thread, node, done, dialler) {
       const answer = drive.bound(done);
       if (open.closing !== undefined) setImmediate(() => answer(isClosed()));
-      else proxies.address(thread, node, (address) => answer(undefined, address));
+      else proxies.address(thread, node, (address) => answer(undefined, address), dialler);
     },
     ask(node, probe, done, timeoutMs) {
       const answer = drive.bound(done);

@@ -301,6 +301,8 @@ export interface NodeOutputs {
 
 interface NodeOutputsOptions {
   readonly runFolder: string;
+  /** Where files without a name are made. Default: `work` in the run's folder. */
+  readonly scratch?: string;
   readonly nodes: readonly NodeId[];
   readonly clock: Clock;
   /** Masks secrets in a line. Absent if lines are kept as they are. */
@@ -334,7 +336,7 @@ export function openNodeOutputs(options: NodeOutputsOptions): NodeOutputs {
   const files: UnnamedFile[] = [];
   const copies: FilteredCopy[] = [];
   const hidden = (shown: string, name: string, expose?: Machines['expose']): string => {
-    const file = openUnnamedFile(join(runFolder, 'work'), name, expose);
+    const file = openUnnamedFile(options.scratch ?? join(runFolder, 'work'), name, expose);
     files.push(file);
     copies.push(openFilteredCopy(file.path, shown, filter));
     return file.path;

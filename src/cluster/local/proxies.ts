@@ -40,7 +40,7 @@ export interface Proxies {
   ports(): ProxyPort[];
   connect(thread: ThreadId, node: NodeId): Connection;
   /** For a client that opens its own connections, in a protocol that the proxy does not parse. */
-  address(thread: ThreadId, node: NodeId, done: (address: Address) => void): void;
+  address(thread: ThreadId, node: NodeId, done: (address: Address) => void, dialler?: 'program'): void;
   /** For each pair of this node and a peer: the number of refused connections so far, and the reason of the last one. */
   refusals(node: NodeId): readonly Refusals[];
   /** While a node has no process, the addresses at which programs dial it refuse connections. At first no node has one. */
@@ -243,8 +243,9 @@ function createClientProxies(options: ProxiesOptions, listeners: ReturnType<type
     return createClientConnection({ address: { ...direct, host }, refused: () => false }, credentials);
   }
 
-  function address(thread: ThreadId, node: NodeId, done: (address: Address) => void): void {
-    const direct = machines?.clientAddress(node, 'address');
+  function address(thread: ThreadId, node: NodeId, done: (address: Address) => void, dialler?: 'program'): void {
+    // The router cannot tell for which thread a program dials, so a program needs the proxy whenever `connect` does.
+    const direct = machines?.clientAddress(node, dialler === 'program' ? 'connect' : 'address');
     if (direct !== undefined) return void setImmediate(done, direct);
     const state = clientProxyOf(thread, node, 'address');
     const answer = (): void => {

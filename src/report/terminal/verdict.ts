@@ -140,9 +140,10 @@ function goalBlocks({ outcome, goals, faults }: RunVerdict, overview: readonly B
 
 /** A line for each checker that has something to say, and one line for all others. */
 function checkerParts(verdict: RunVerdict, verbose: boolean, colors: Colors): Part[] {
-  // After a mistake of the module or a failed start, the checkers only say that the run ended early.
+  // After a mistake of the module or its client program, or a failed start, the checkers only say that the run ended early.
   const cause = verdict.outcome === 'broken' && !verbose ? causeOfFailure(verdict.code) : undefined;
-  if (cause === 'module' || cause === 'description' || cause === 'target' || (cause === 'service' && verdict.ops.ok === 0)) return [];
+  const isMistake = cause === 'module' || cause === 'client' || cause === 'description' || cause === 'target';
+  if (isMistake || (cause === 'service' && verdict.ops.ok === 0)) return [];
   // Goals say what a pass would need.
   const isMoot = !verbose && verdict.outcome === 'violation';
   const all = Object.entries(verdict.results).filter(([name, result]) => !onlyMeasures(name, result) && !(isMoot && name === 'vacuity'));

@@ -42,7 +42,7 @@ const lineEnds = /\s*[\r\n\u2028\u2029]\s*/g;
 const HEADLINE_CHARS_MAX = 400;
 
 /** Which part caused a run to end without a result. */
-export type FailureCause = 'service' | 'node' | 'module' | 'description' | 'target' | 'host' | 'simulation' | 'harness';
+export type FailureCause = 'service' | 'node' | 'client' | 'module' | 'description' | 'target' | 'host' | 'simulation' | 'harness';
 
 /** The cause by error code. Every other code is a failure of Faultline or of the machine that it runs on. */
 const causes: Readonly<Record<string, FailureCause>> = {
@@ -57,6 +57,7 @@ const causes: Readonly<Record<string, FailureCause>> = {
   'job-failed': 'service',
   'node-mistake': 'node',
   'message-storm': 'node',
+  'client-program-failed': 'client',
   'system-module-failed': 'module',
   'system-module-broken': 'module',
   'system-module-invalid': 'module',
@@ -77,6 +78,7 @@ const causes: Readonly<Record<string, FailureCause>> = {
 const openings: Readonly<Record<FailureCause, string>> = {
   service: 'Your service did not start',
   node: 'Your node ended the run',
+  client: 'Your client program ended the run',
   module: "Your system's module made a mistake",
   description: 'The description of your system has a mistake',
   target: 'The cluster was not attached',

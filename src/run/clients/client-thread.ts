@@ -27,6 +27,8 @@ import {
   type Workload,
   type WorkloadPlan,
 } from '../../core/index.ts';
+import type { ClientProgram } from '../client-program/client-program.ts';
+import { programOpener } from '../client-program/program-thread.ts';
 import { ClientRoutes } from './client-routes.ts';
 import { KeyPool } from './key-pool.ts';
 import { type LoadSource, openLoad, probeWrite } from './load-source.ts';
@@ -53,6 +55,8 @@ interface ThreadsOptions {
   readonly firstProcess?: number;
   readonly loadGate?: ThreadOptions['loadGate'];
   readonly readBack?: ReadBack;
+  /** Absent in the simulation. */
+  readonly clientProgram?: ClientProgram;
 }
 
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
@@ -82,6 +86,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       renewTimeout: () => opened.renewTimeout(),
       ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
       ...defined({ warn, hide, recordCall, keyPrefix }),
+      ...(more.clientProgram && { openProgram: programOpener(more.clientProgram, cluster, name) }),
       ...defined({ directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
     };
     const client = cluster.client?.(name, context, (own) => openClient(system, own)) ?? openClient(system, context);

@@ -15,11 +15,14 @@ import {
 export function openClient(system: ResolvedSystem, context: ClientContext): Client {
   if (system.services.length === 1) return system.services[0].clients.client(context);
   const opened = new Map<ResolvedService, Client>();
+  const clientOf = (service: ResolvedService): Client => getOrInsert(opened, service, () => service.clients.client(context));
+  // A client program starts with its first client, and must be ready before the load. Only actions go to several services.
+  const [only, ...others] = servicesWithClients(system);
+  if (context.openProgram !== undefined && only !== undefined && others.length === 0) clientOf(only);
   let current: Client | undefined;
   return {
     attempt(node, ...rest) {
-      const service = serviceOf(system, node);
-      current = getOrInsert(opened, service, () => service.clients.client(context));
+      current = clientOf(serviceOf(system, node));
       current.attempt(node, ...rest);
     },
     abandon: () => current?.abandon(),

@@ -18,11 +18,12 @@ import {
   type Request,
 } from '../../core/index.ts';
 import type { Secrets } from '../../secrets/index.ts';
+import { slowOpenWarning } from '../../system/resolve.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
-import type { Expansion } from '../plan/expand.ts';
 import type { TriedStep } from './tried-step.ts';
+import type { TriedSystem } from './try-faults.ts';
 
 /** How long a client tries an operation, and how long nodes may take to exchange something or to agree. */
 const WAIT_MAX_MS: Ms = 10_000;
@@ -42,7 +43,7 @@ export interface Answer {
 export class Stopped extends Error {}
 
 export class Trial {
-  readonly expansion: Expansion;
+  readonly expansion: TriedSystem;
   readonly cluster: RealCluster;
   readonly report: (step: TriedStep) => void;
   readonly #secrets: Secrets;
@@ -59,7 +60,7 @@ export class Trial {
   #hasNamedTexts = false;
   #threadCount = 0;
 
-  constructor(expansion: Expansion, cluster: RealCluster, report: (step: TriedStep) => void, secrets: Secrets) {
+  constructor(expansion: TriedSystem, cluster: RealCluster, report: (step: TriedStep) => void, secrets: Secrets) {
     this.expansion = expansion;
     this.cluster = cluster;
     this.report = report;
@@ -82,7 +83,7 @@ export class Trial {
 
   /** `mix`: the operations that it draws. */
   openThread(mix: Readonly<Record<string, number>> = {}): ClientThread {
-    const { plan, system, workload } = this.expansion;
+    const { plan, system, workload, clientProgram } = this.expansion;
     const patient: Plan = {
       ...plan,
       workload: { ...plan.workload, mix },
@@ -100,6 +101,7 @@ export class Trial {
       system,
       workload,
       recorder,
+      clientProgram,
       // Each thread needs its own sessions, or a store that applies operations once would take its writes for repeats.
       firstProcess: this.#threadCount * PROCESSES_PER_THREAD,
       note: ({ node, error }) => this.#attempts.add(`${node}: ${error}`),
@@ -145,13 +147,15 @@ export class Trial {
 
   /**
    * Retries and redirects as in a run. Returns the answer, or why there is none. A follower or a node that starts may answer with a 503 in
-   * text. A run then goes on with its next write, so this one is repeated.
+   * text, and a connection may open too slowly for one attempt. A run then goes on with its next write, so this one is repeated.
    */
   async perform(thread: ClientThread, operation: Operation, node?: NodeId): Promise<Answer | string> {
     let answer: Answer | string = '';
     await this.until(async () => {
       answer = await this.#performOnce(thread, operation, node);
-      const isRepeated = typeof answer === 'string' && this.#wasUnavailable && !operation.readOnly;
+      if (this.expansion.clientProgram.failure !== undefined) throw new Stopped('the client program has failed');
+      const mayWorkLater = this.#wasUnavailable || this.#warnings.includes(slowOpenWarning);
+      const isRepeated = typeof answer === 'string' && mayWorkLater && !operation.readOnly;
       if (isRepeated) this.#nameTexts();
       return !isRepeated;
     });
@@ -192,7 +196,7 @@ export class Trial {
     const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
     const said = completion.type === 'fail' && typeof completion.seen === 'string' ? [completion.seen] : [];
     const failure = [`failed with the error \`${error}\` (${meaning}).`, ...said, ...attempts].join(' ');
-    return [this.withLastAnswer(failure), ...new Set(this.#warnings)].join('\n');
+    return [this.withLastAnswer(failure), ...new Set(this.#warnings), ...this.expansion.clientProgram.lastOutput()].join('\n');
   }
 
   /** The beginning of a value. Secrets are masked first, because a part of one would not be recognized. */

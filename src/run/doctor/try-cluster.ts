@@ -18,7 +18,7 @@ import {
 import { formatDuration } from '../../report/index.ts';
 import { startNodes } from '../phases/start-nodes.ts';
 import { divergedServices } from '../phases/statuses.ts';
-import type { Trial } from './trial.ts';
+import { Stopped, type Trial } from './trial.ts';
 import { describeFailure } from './try-faults.ts';
 import { ACTION_DRAWS_MAX, useActions, useClient, type Written } from './try-operations.ts';
 
@@ -28,6 +28,7 @@ export async function tryWithoutFaults(trial: Trial, cluster: LocalCluster): Pro
   // A rule that changes nothing noticeable counts what passes over each link.
   for (const link of trial.pairs) trial.cluster.links.apply(nameOf(link), 0, [{ link, rule: { kind: 'delay', latencyMs: 0.001 } }]);
   await start(trial);
+  await startClientProgram(trial);
   // As in a run, clients wait for the first leader, and begin even if there is none in time.
   const before = (await awaitAgreement(trial)).found;
   const hasActions = trial.expansion.plan.workload.invariants !== undefined;
@@ -65,6 +66,23 @@ async function start(trial: Trial): Promise<void> {
   trial.report({ what: `${what} (${formatDuration(performance.now() - from)})`, works: true });
   if (failed !== undefined) trial.stop('the cluster is bootstrapped', describeFailure(failed));
   if (hasBootstrap) trial.report({ what: 'the cluster is bootstrapped', works: true });
+}
+
+/** A client program starts when the first client is opened. */
+async function startClientProgram(trial: Trial): Promise<void> {
+  const { plan, clientProgram } = trial.expansion;
+  if (plan.workload.invariants !== undefined) return;
+  const from = performance.now();
+  trial.openThread().close();
+  if (!clientProgram.isUsed) return;
+  let isReady = false;
+  clientProgram.whenReady(() => {
+    isReady = true;
+  });
+  // The program fails by itself after `readyTimeout`.
+  await trial.until(() => isReady || clientProgram.failure !== undefined, Number.POSITIVE_INFINITY);
+  if (!isReady) throw new Stopped('the client program has failed');
+  trial.report({ what: `the client program starts (${formatDuration(performance.now() - from)})`, works: true });
 }
 
 /** Nodes that only forward requests use their links only when a client asks them. Returns what is left of `written` afterwards. */

@@ -23,6 +23,7 @@ import {
 import { createNemesis, FAILOVER_NODES_MIN, type Nemesis, unmetNeed } from '../../nemesis/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { FaultCheck } from '../checks/fault-check.ts';
+import type { ClientProgram } from '../client-program/client-program.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { awaitConvergence, convergenceBound } from '../phases/core-phase.ts';
@@ -44,6 +45,9 @@ const POLL_MS: Ms = 100;
 const ATTEMPT_TIMEOUT_MS: Ms = 250;
 const OPERATIONS_PER_CLIENT_SECOND = 50;
 
+/** What the clients of a trial are made of. */
+export type TriedSystem = Expansion & { readonly clientProgram: ClientProgram };
+
 /** The node's own last words. */
 export function describeFailure(error: Error): string {
   const failed = error instanceof FaultlineError ? error.failedNode : undefined;
@@ -58,7 +62,7 @@ function withLastLines(sentence: string, lastLines: readonly string[]): string {
 
 /** `separateDisks`: whether the cluster was opened with them. It stops after the first fault that fails. */
 export async function tryFaults(
-  expansion: Expansion,
+  expansion: TriedSystem,
   cluster: RealCluster,
   reports: NodeReports,
   separateDisks: boolean,
@@ -85,6 +89,8 @@ export async function tryFaults(
       struck === undefined ? 'No service has a volume. Name the folders with its data in `data`.' : unmetNeed(step, support)?.why;
     const why = support.tolerates(kind) ? unmet : `${system.name} does not promise to survive it`;
     const result = why === undefined ? await trial.strike(step) : { what: `${kind} is left out`, works: true, advice: why };
+    // A fault cannot be judged without clients.
+    if (expansion.clientProgram.failure !== undefined) break;
     report(result);
     if (!result.works || trial.isOver) break;
   }
@@ -105,7 +111,7 @@ class FaultTrial {
   isOver = false;
   /** The node that has last carried out a write. Only a node that serves can show that a fault has missed it. */
   serving: NodeId;
-  readonly #expansion: Expansion;
+  readonly #expansion: TriedSystem;
   readonly #cluster: RealCluster;
   readonly #recorder: Recorder;
   readonly #faultCheck: FaultCheck;
@@ -116,7 +122,7 @@ class FaultTrial {
   /** How a node has last failed to start during the current fault. */
   #failedStart: string | undefined;
 
-  constructor(expansion: Expansion, cluster: RealCluster, reports: NodeReports) {
+  constructor(expansion: TriedSystem, cluster: RealCluster, reports: NodeReports) {
     const { plan, workload } = expansion;
     const concurrency = 2 * plan.system.nodes.length;
     const times = { attemptTimeoutMs: ATTEMPT_TIMEOUT_MS, operationTimeoutMs: ATTEMPT_TIMEOUT_MS };
@@ -210,8 +216,8 @@ class FaultTrial {
 
   /** The clients first get time to connect: a server that a kill has missed can be reached only by a connection that is already open. */
   async #underLoad<Result>(kind: string, act: (nemesis: Nemesis) => Promise<Result>): Promise<Result> {
-    const { plan, system, workload } = this.#expansion;
-    const threads = openThreads({ plan, cluster: this.#cluster, system, workload, recorder: this.#recorder, note: () => {} });
+    const { plan, system } = this.#expansion;
+    const threads = openThreads({ ...this.#expansion, cluster: this.#cluster, recorder: this.#recorder, note: () => {} });
     let isPolling = isForScenarios(system.catalog.faults?.[kind]);
     const polls = plan.system.nodes.map(async (node) => {
       while (isPolling) await Promise.all([this.#reports.readStatuses([node]), delay(POLL_MS)]);

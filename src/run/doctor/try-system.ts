@@ -31,6 +31,7 @@ import {
 import { Secrets, type ShapeOf } from '../../secrets/index.ts';
 import { mapServices, mistakeIn } from '../../system/resolve.ts';
 import { attach } from '../attached-run.ts';
+import { ClientProgram } from '../client-program/client-program.ts';
 import { RunSystem } from '../phases/run-system.ts';
 import type { Expansion } from '../plan/expand.ts';
 import { declarationsOf } from '../record/declarations.ts';
@@ -81,6 +82,10 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     if (!runSystem.isDisturbed && plan.system.from !== undefined) state.mistake ??= mistakeIn(plan.system.from, result);
   };
   const { system, workload } = runSystem;
+  const runId = `doctor-${process.pid}-${Date.now()}`;
+  const failed = (error: Error): void => report({ what: 'the client program', works: false, advice: error.message });
+  const clientProgram = new ClientProgram({ plan, system, runId, runFolder, secrets, failed });
+  const guarded = { ...expansion, system, workload, clientProgram };
   const beginTrial = (cluster: RealCluster): Trial => {
     state.cluster = cluster;
     // Errors of the client are reported with the operation that caused them.
@@ -88,7 +93,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       const clients = expansion.system.services.find((each) => each.name === name)?.clients;
       return clients === undefined ? {} : { clients: withResultsSeen(clients, noteMistake) };
     });
-    return new Trial({ ...expansion, system: unguarded, workload }, cluster, report, secrets);
+    return new Trial({ ...guarded, system: unguarded }, cluster, report, secrets);
   };
   const tryRunning = async (attachment: Attachment, common: CommonSettings): Promise<void> => {
     const cluster = await attach(attachment, { ...common, plan, secrets });
@@ -97,7 +102,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     await tryAttached(trial, attachment);
     if (state.mistake !== undefined) return;
     runSystem.isDisturbed = true;
-    if (works) await tryFaults({ ...expansion, system, workload }, cluster, reports, false, report);
+    if (works) await tryFaults(guarded, cluster, reports, false, report);
     const loss = cluster.loss();
     if (loss !== undefined) throw loss;
   };
@@ -128,12 +133,12 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     runSystem.isDisturbed = true;
     await comeBack(trial, written);
     if (separateClocks) await changeClock(trial, written);
-    if (works) await tryFaults({ ...expansion, system, workload }, cluster, reports, diskMethod !== 'folder', report);
+    if (works) await tryFaults(guarded, cluster, reports, diskMethod !== 'folder', report);
   };
   try {
     await runSystem.during(async () => {
       const credentials = readServiceCredentials(system, plan.system.config);
-      const common = { runId: `doctor-${process.pid}-${Date.now()}`, runFolder, isTemporary: true, system, credentials };
+      const common = { runId, runFolder, isTemporary: true, system, credentials };
       await (system.attachment === undefined ? tryStarted(common) : tryRunning(system.attachment, common));
     });
   } catch (error) {
@@ -144,6 +149,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
         advice: messageOf(error) || inspect(error),
       });
   } finally {
+    await clientProgram.close();
     const unclosed = await new Promise<Error | undefined>((resolve) =>
       state.cluster === undefined ? resolve(undefined) : state.cluster.close(resolve),
     );

@@ -1,6 +1,6 @@
 /** The goals for which only the cluster has the evidence. */
 import type { LocalCluster, PortLink } from '../../cluster/local/index.ts';
-import { type Goal, type Link, type Plan, pursuesGoals, servicePlanOf, worldNamed } from '../../core/index.ts';
+import { type Goal, type Link, type Plan, pursuesGoals, type ResolvedSystem, servicePlanOf, servicesWithClients, worldNamed } from '../../core/index.ts';
 import { seesLinks } from './activity.ts';
 import { goal } from './goal.ts';
 
@@ -31,6 +31,20 @@ export function undeclaredPortGoal(plan: Plan, { from, to, port }: PortLink): Go
     advice,
   };
   return goal(text, false);
+}
+
+/** For a run whose faults strike the links of a client program. Attached nodes, and those with fixed ports, may announce addresses without a proxy. */
+export function discoveryGoals(system: ResolvedSystem): Goal[] {
+  const hasFixedPorts = servicesWithClients(system).some(({ nodes }) => nodes.ports !== undefined);
+  if (!hasFixedPorts && system.attachment === undefined) return [];
+  const text = {
+    what: 'faults reach every connection of the client program',
+    test: 'faults of connections to nodes that the client program discovers',
+    lack: 'only connections to the `address` of a request pass a proxy',
+    required: false,
+    advice: "Turn off the driver's discovery of nodes",
+  };
+  return [goal(text, false)];
 }
 
 /** These goals exist only while they are open. `bypass`: a connection between services that passes no proxy. */

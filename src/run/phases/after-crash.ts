@@ -136,8 +136,9 @@ class Recovery {
   }
 
   async run(): Promise<void> {
-    const { plan, cluster, recorder } = this.#options;
+    const { plan, cluster, recorder, clientProgram } = this.#options;
     await this.#start(this.#before.isBootstrapped, 'first');
+    if (clientProgram !== undefined) await promised((done) => clientProgram.whenReady(done));
     this.#crash = { ...this.#crash, endedAtMs: cluster.clock.now() };
     recorder.nemesis('fault-end', { id: this.#crash.id, state: 'in-force' });
     if (plan.workload.invariants === undefined) await this.#read();

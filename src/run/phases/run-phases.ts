@@ -32,6 +32,7 @@ import {
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
+import type { ClientProgram } from '../client-program/client-program.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { ReadBack } from '../clients/read-back.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
@@ -67,6 +68,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly warn?: (message: string) => void;
   readonly hide?: (secret: string) => void;
   readonly recordCall?: ClientContext['recordCall'];
+  /** Absent in the simulation. */
+  readonly clientProgram?: ClientProgram;
   readonly workload: Workload;
   readonly note: (note: { readonly [field: string]: Json }) => void;
   readonly counts: LoadCounts;
@@ -257,7 +260,7 @@ class Phases implements RunPhases {
       cluster,
       plan.system,
       (node) => this.#startOptions(node),
-      (error) => this.#bootstrapped(error),
+      (error) => this.#started(error),
       () => this.#over,
     );
   }
@@ -344,6 +347,12 @@ class Phases implements RunPhases {
 
   #timeoutFactor(): number {
     return timeoutFactorOf(this.#options.plan, this.#options.violationFound() || this.#recovery.hasFailedWrites);
+  }
+
+  #started(error?: Error): void {
+    const { clientProgram } = this.#options;
+    if (error !== undefined || clientProgram === undefined) this.#bootstrapped(error);
+    else clientProgram.whenReady(() => this.#bootstrapped());
   }
 
   /** Waits for a leader, so that the load does not begin during an election. If there is none in time, the run goes on. */

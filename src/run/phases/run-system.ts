@@ -61,6 +61,11 @@ export class RunSystem {
     return catchingUncaught(this.#from === undefined ? [] : [this.#from], (error) => this.#failed(error), run);
   }
 
+  /** Ends the run because of a failure of the system's client program. */
+  fail(error: FaultlineError): void {
+    this.#failed(error);
+  }
+
   #moment(): RunMoment {
     if (this.#phases === undefined) return { faults: this.isDisturbed ? 'in-force' : 'undisturbed', isUnderLoad: false };
     const { phase, faults } = this.#phases.progress();

@@ -1,0 +1,98 @@
+/**
+ * A program that the controller talks to on its standard streams, and that is no node: no fault strikes it, and it needs no cluster. It has
+ * the marks of its run, by which the guard finds it. Its standard error becomes a log of the run.
+ */
+import { existsSync, mkdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { Deadline, type Ms, type ProgramCommand } from '../../core/index.ts';
+import { processClock } from './clock.ts';
+import { openNodeOutputs } from './log-file.ts';
+import { findProgram, isProgram, type NodeProcess, spawnProcess } from './process.ts';
+
+/** How long the program may take to exit after the end of its input. */
+const EXIT_MAX_MS: Ms = 1000;
+
+export interface LineProcessOptions {
+  /** Its log is `logs/NAME.log`. */
+  readonly name: string;
+  /** A relative path in `file` begins at `cwd`. */
+  readonly command: ProgramCommand & { readonly cwd: string };
+  readonly runId: string;
+  readonly runFolder: string;
+  /** Masks secrets in a line of the log. */
+  readonly filter: (line: string) => string;
+  received(chunk: Buffer): void;
+  outputEnded(): void;
+  /** `how`: `exit code 1`, `SIGSEGV`. */
+  exited(how: string): void;
+}
+
+export interface LineProcess {
+  /** Returns the number of bytes that wait in the controller, because the program has not read those before them. */
+  write(text: string): number;
+  lastLines(): string[];
+  /** Ends its input, and kills it with its descendants unless it exits soon. Resolves to an error if its log is incomplete. */
+  close(): Promise<Error | undefined>;
+}
+
+/** Throws if the program cannot be started. */
+export function startLineProcess(options: LineProcessOptions): LineProcess {
+  const { name, command, runId, filter } = options;
+  const file = pathOf(command);
+  const runFolder = resolve(options.runFolder);
+  const clock = processClock();
+  mkdirSync(runFolder, { recursive: true });
+  // A secret may become known after the start, as from the launch of a node, so the log is filtered wherever that is possible.
+  const isEmpty = (): boolean => !existsSync('/proc/self/fd');
+  const outputs = openNodeOutputs({ runFolder, scratch: runFolder, nodes: [name], clock, filter, isEmpty });
+  const { logFile, lines } = outputs.of(name);
+  let spawned: NodeProcess;
+  try {
+    spawned = spawnProcess({
+      node: name,
+      command: { ...command, file },
+      clock,
+      runId,
+      logFile,
+      logPipe: lines && { folder: runFolder, lines },
+      filter,
+      heading: name,
+      pipeFolder: runFolder,
+      firstExited: ({ how }) => options.exited(how),
+    });
+  } catch (error) {
+    outputs.close();
+    throw error;
+  }
+  const { input, output } = spawned.pipes ?? {};
+  // A write fails if the program has ended, which is reported as its exit.
+  input?.on('error', () => {});
+  output?.on('data', options.received).on('end', options.outputEnded).on('error', options.outputEnded);
+  let isClosed = false;
+  return {
+    write(text) {
+      input?.write(text);
+      return input?.writableLength ?? 0;
+    },
+    lastLines: () => (isClosed ? [] : spawned.lastLines()),
+    async close() {
+      input?.end();
+      const deadline = new Deadline(clock, { ms: EXIT_MAX_MS }).onExpiry(() => spawned.kill());
+      await new Promise((exited) => spawned.whenExited(exited));
+      deadline.cancel();
+      input?.destroy();
+      output?.destroy();
+      isClosed = true;
+      return outputs.close();
+    },
+  };
+}
+
+function pathOf({ file, cwd }: LineProcessOptions['command']): string {
+  const isPath = file.includes('/');
+  const path = isPath ? resolve(cwd, file) : findProgram(file);
+  if (path !== undefined && isProgram(path)) return path;
+  throw new Error(
+    isPath ? `${path} is no executable file. Build it first` : `${file} is not in PATH. For a file in ${cwd}, write ./${file}`,
+  );
+}
