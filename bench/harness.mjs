@@ -38,7 +38,7 @@ export async function measureHarness({ system, nodes, seconds, concurrency, worl
   }
 }
 
-function okPerSecond(dir, seconds) {
+export function okPerSecond(dir, seconds) {
   const window = openWindow(seconds);
   for (const line of readFileSync(join(dir, 'history.jsonl'), 'utf8').split('\n')) {
     if (line === '') continue;

@@ -7,6 +7,7 @@
  *   3. writes per second of a single node with fsync, without the harness, and fsyncs per second of the disk
  *   4. three nodes beside three members of etcd, if it is installed: writes and reads of 64 clients, alternating (`--pairs 5`; 0: not)
  *   5. writes per second of etcd in the harness: in `local`, in `namespaces`, and there on FUSE disks (also `--pairs`)
+ *   6. operations per second of etcd through a client program in Go, beside its built-in client (also `--pairs`; `--only client`: nothing else)
  * Nothing is asserted. Build first (`npm run build`).
  */
 import { canMountFuse } from '../dist/src/cluster/fuse/index.js';
@@ -16,6 +17,7 @@ import { hasEtcd, measureCluster } from './etcd.mjs';
 import { interrupted } from './interrupts.mjs';
 import { measureCommand, measureIn } from './namespaces.mjs';
 import { measureNode } from './node-writes.mjs';
+import { canBuildGoClient, withGoClient } from './program-client.mjs';
 
 const seconds = Number(argv.seconds ?? 8);
 const concurrency = Number(argv.concurrency ?? 10);
@@ -25,17 +27,21 @@ const sizes = String(argv.nodes ?? '3,5')
   .map(Number);
 const WRITERS = 64;
 const STARTED_NODES = 5;
+const CLIENT_RATIO_MIN = 0.8;
 const hasNamespaces = canUseNamespaces();
 
 const cpus = os.cpus();
 echo(`${cpus.length} cores, ${cpus[0]?.model ?? 'unknown'}, Node ${process.version}; ${seconds} s each, ratio to the first of its group`);
 try {
-  for (const nodes of sizes) await compare('raft', nodes);
-  if (hasEtcd() !== undefined) await compare('etcd', 3);
-  await compareStarts(Number(argv.starts ?? 5));
-  await measureSingleNode();
-  await compareWithEtcd(Number(argv.pairs ?? 1));
-  await compareDisks(Number(argv.pairs ?? 1));
+  if (argv.only !== 'client') {
+    for (const nodes of sizes) await compare('raft', nodes);
+    if (hasEtcd() !== undefined) await compare('etcd', 3);
+    await compareStarts(Number(argv.starts ?? 5));
+    await measureSingleNode();
+    await compareWithEtcd(Number(argv.pairs ?? 1));
+    await compareDisks(Number(argv.pairs ?? 1));
+  }
+  await compareClients(Number(argv.pairs ?? 1));
 } catch (error) {
   if (!interrupted()) throw error;
 }
@@ -128,6 +134,25 @@ async function compareDisks(pairs) {
       local ??= perSecond;
       print(perSecond, perSecond / local, `3 members of etcd, ${concurrency} clients, writes with the harness, ${name}`);
     }
+  }
+}
+
+/** Medians of alternating runs. Each ratio is taken within its pair. */
+async function compareClients(pairs) {
+  if (pairs === 0 || interrupted()) return;
+  if (hasEtcd() === undefined || !canBuildGoClient()) return void echo('the client in Go is not measured: it needs etcd, Go and clientv3');
+  const samples = { 'built-in': [], go: [] };
+  await withGoClient({ seconds, concurrency }, async (run) => {
+    for (let pair = 0; pair < pairs; pair += 1)
+      for (const [client, list] of Object.entries(samples)) if (!interrupted()) list.push(await run(client));
+  });
+  if (interrupted()) return;
+  for (const [client, measured] of Object.entries(samples)) {
+    const ratios = measured.map(({ perSecond }, pair) => perSecond / samples['built-in'][pair].perSecond);
+    const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}, target ${CLIENT_RATIO_MIN}`;
+    const remarks = [...(client === 'go' ? [range] : []), ...new Set(measured.map(({ outcome }) => outcome))].join(', ');
+    const what = `3 etcd nodes, ${concurrency} clients, ${client === 'go' ? 'a client program in Go' : 'the built-in client'} (${remarks})`;
+    print(median(measured.map(({ perSecond }) => perSecond)), median(ratios), what);
   }
 }
 

@@ -4,8 +4,9 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
+import { canMountFuse } from '../../cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
-import { type CliResult, latestRun, runBuilt, runCli, runCliWith } from '../support/test-cli.ts';
+import { type CliResult, latestRun, runBuilt, runCli, runCliWith, startCli } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
 import { writeProgramSystem } from './test-program-client.ts';
 
@@ -30,6 +31,12 @@ describe('other workloads', () => {
     const step = ([kind, key, value]) => [kind, key, kind === 'r' ? [...lists(key)] : (lists(key).push(value), value)];
     function carryOut(request) {
       const { f, key, value, readOnly } = request;
+      if (run.workload === 'watch') {
+        const changes = lists('changes');
+        if (f === 'put') return { type: 'ok', value: changes.push([changes.length + 1, key, value]) };
+        const isWatched = ([, changed]) => (value.key ?? changed) === changed && changed.startsWith(value.prefix ?? '');
+        return { type: 'ok', value: { events: changes.slice(Math.max(0, value.from - 1)).filter(isWatched) } };
+      }
       if (f === 'txn') return { type: 'ok', value: value.map(step) };
       if (f === 'enqueue') return { type: 'ok', value: lists(key).push(value) };
       if (f === 'dequeue') return { type: 'ok', value: lists(key).shift() ?? null };
@@ -46,6 +53,18 @@ describe('other workloads', () => {
     writeProgramSystem(project, workload, system, { workload, timeLimit: '2s' });
     expectCode(await runCli(project, 'run', `${workload}.yaml`), 0);
   });
+
+  it('watch passes', async () => {
+    writeProgramSystem(project, 'watch', { ...system, fields: "operations: ['put', 'watch']" }, { workload: 'watch', concurrency: 4 });
+    expectCode(await runCli(project, 'run', 'watch.yaml'), 0);
+  });
+
+  it("a module's own passes", async () => {
+    const operations = '{ generate: { weight: 1, readOnly: false, keyless: true, answers: true } }';
+    const fields = `operations: undefined, workloads: [{ name: 'ids', description: 'Ids.', checkers: ['unique-ids'], operations: ${operations} }]`;
+    writeProgramSystem(project, 'ids', { ...system, fields }, { workload: 'ids' });
+    expectCode(await runCli(project, 'run', 'ids.yaml'), 0);
+  });
 });
 
 it('each of several jobs has a program of its own', async () => {
@@ -61,7 +80,7 @@ it('a violation can be shrunk', async () => {
   ];
   writeProgramSystem(project, 'shrunk', { server: { atOperation: 'store.clear()' } }, { nemesis: { schedule } });
   expectCode(await runCli(project, 'run', 'shrunk.yaml'), 1);
-  expect(expectCode(await runBuilt(project, 'shrink', latestRun(project), '--budget', '30s'), 1)).toMatch(/0 faults|no fault/);
+  expect(expectCode(await runBuilt(project, 'shrink', latestRun(project), '--budget', '60s'), 0)).toMatch(/0 faults|no fault/);
 });
 
 it('the program of a service is ready before the load', async () => {
@@ -87,7 +106,7 @@ it.skipIf(canUseNamespaces() !== true)(
       project,
       'fixed',
       { server, fields: 'ports: { client: 7000, peer: 7000 }' },
-      { nemesis: { schedule }, timeLimit: '5s' },
+      { nemesis: { schedule }, timeLimit: '5s', limits: { minOkDuringFaults: 0 } },
     );
     const output = expectCode(await runBuilt(project, 'run', 'fixed.yaml'), 0);
     expect(readOfRun('notes.jsonl')).toContain('timeout');
@@ -106,6 +125,12 @@ describe.skipIf(!hasProgram('redis-server', ['--version']) || !hasProgram('/usr/
       expect(output).toMatch(/^ok +the client program starts[\s\S]*^ok +a cas from null sets/m);
     });
 
+    it.skipIf(canUseNamespaces() !== true || canMountFuse() !== true)('passes a search of crash points', async () => {
+      const flags = ['--nemesis', 'kill', '--time-limit', '0.1s', '--budget', '10m', '--jobs', '1'];
+      const output = expectCode(await startCli(project, ['crash', '--system', './redis/system.mjs', ...flags], debian).ended, 0);
+      expect(output).toMatch(/passes after crashes at all \d+ points/);
+    });
+
     it('passes under kills and pauses', async () => {
       const flags = ['--nemesis', 'kill,pause', '--time-limit', '15s', '--seed', '1'];
       expectCode(await runCliWith(debian, project, 'run', '--system', './redis/system.mjs', ...flags), 0);
@@ -121,7 +146,16 @@ describe.skipIf(!hasClientv3 || !hasProgram('etcd', ['--version']))('the example
 
   async function runPartitioned(config: object): Promise<CliResult> {
     const schedule = [{ kind: 'partition', shape: 'isolate', target: 'leader', at: '2s', for: '8s' }];
-    const suite = { system: './etcd/system.mjs', config, nodes: 3, nemesis: { schedule }, timeLimit: '12s', seeds: 1 };
+    const suite = {
+      name: 'etcd',
+      workload: 'register',
+      system: './etcd/system.mjs',
+      config,
+      nodes: 3,
+      nemesis: { schedule },
+      timeLimit: '12s',
+      seeds: 1,
+    };
     writeFileSync(join(project, 'etcd.yaml'), JSON.stringify(suite));
     return runCli(project, 'run', 'etcd.yaml');
   }

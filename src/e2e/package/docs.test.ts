@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { addSystemCommands } from '../../cli/commands/system/command.ts';
 import { createProgram } from '../../cli/program.ts';
 import { packedFile } from '../../run/index.ts';
+import { stepsOf } from './test-pages.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const pages = [
@@ -60,6 +61,12 @@ it('the index lists every walkthrough, guide and reference page', () => {
 it('the page on containers has the flags of the dev container', () => {
   const { runArgs } = JSON.parse(readFileSync(join(root, '.devcontainer/devcontainer.json'), 'utf8')) as { runArgs: string[] };
   expect(readFileSync(join(root, 'docs/guides/container.md'), 'utf8')).toContain(`docker run --rm -it ${runArgs.join(' ')} -v`);
+});
+
+it('the page on client programs shows the examples as they are', () => {
+  const files = stepsOf(readFileSync(join(root, 'docs/reference/program-client.md'), 'utf8')).filter((step) => step.kind === 'file');
+  expect(files).toHaveLength(3);
+  for (const { path, text } of files) expect(text).toBe(readFileSync(join(root, 'docs/examples/program-client', path), 'utf8'));
 });
 
 /** A remark is what follows a command after two or more blanks. */
