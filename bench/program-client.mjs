@@ -9,6 +9,8 @@ import { onInterrupt, removeAtExit, removeFolder } from './interrupts.mjs';
 import { WARM_UP_SECONDS } from './load.mjs';
 
 const urlOf = (path) => new URL(`../${path}`, import.meta.url);
+/** The highest exit code of a run that has a result. */
+const INCONCLUSIVE = 2;
 const goEnv = { ...process.env, GO111MODULE: 'off', GOPATH: '/usr/share/gocode' };
 
 export function canBuildGoClient() {
@@ -46,10 +48,11 @@ async function run(folder, system, seconds, concurrency) {
   ];
   const args = ['run', '--system', system, '--nodes', '3', '--nemesis', 'none', ...load, '--reporter', 'json'];
   const program = fileURLToPath(urlOf('dist/src/cli/main.js'));
-  const child = spawn(process.execPath, [program, ...args], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, [program, ...args], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] });
   const removeListener = onInterrupt(() => child.kill('SIGINT'));
-  const [output] = await Promise.all([child.stdout.toArray(), once(child, 'close')]);
+  const [output, messages] = await Promise.all([child.stdout.toArray(), child.stderr.toArray(), once(child, 'close')]);
   removeListener();
+  if (child.exitCode > INCONCLUSIVE) throw new Error(`faultline ${args.join(' ')} failed:\n${Buffer.concat(messages)}`);
   const [{ outcome }] = JSON.parse(Buffer.concat(output)).runs;
   return { perSecond: okPerSecond(join(folder, 'results', 'latest'), seconds), outcome };
 }

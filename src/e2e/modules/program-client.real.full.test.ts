@@ -60,7 +60,7 @@ describe('other workloads', () => {
   });
 
   it("a module's own passes", async () => {
-    const operations = '{ generate: { weight: 1, readOnly: false, keyless: true, answers: true } }';
+    const operations = '{ generate: { weight: 1, keyless: true, answers: true } }';
     const fields = `operations: undefined, workloads: [{ name: 'ids', description: 'Ids.', checkers: ['unique-ids'], operations: ${operations} }]`;
     writeProgramSystem(project, 'ids', { ...system, fields }, { workload: 'ids' });
     expectCode(await runCli(project, 'run', 'ids.yaml'), 0);

@@ -64,7 +64,7 @@ it('the page on containers has the flags of the dev container', () => {
 });
 
 it('the page on client programs shows the examples as they are', () => {
-  const files = stepsOf(readFileSync(join(root, 'docs/reference/program-client.md'), 'utf8')).filter((step) => step.kind === 'file');
+  const files = stepsOf(readFileSync(join(root, 'docs/reference/program-client.md'), 'utf8')).filter((step) => step.kind !== 'command');
   expect(files).toHaveLength(3);
   for (const { path, text } of files) expect(text).toBe(readFileSync(join(root, 'docs/examples/program-client', path), 'utf8'));
 });

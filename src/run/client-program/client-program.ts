@@ -135,10 +135,10 @@ export class ClientProgram {
     return this.#process?.close();
   }
 
-  #spawn(command: ProgramCommand, { workload, nodes, config }: ClientContext): LineProcess {
+  #spawn(command: ProgramCommand, { workload, nodes, config, keyPrefix }: ClientContext): LineProcess {
     const { plan, runId, runFolder, secrets, environment = {} } = this.#options;
     const { attemptTimeoutMs } = plan.load;
-    const ofRun = JSON.stringify(defined({ workload, nodes, config, attemptTimeoutMs }));
+    const ofRun = JSON.stringify(defined({ workload, nodes, config, attemptTimeoutMs, keyPrefix }));
     secrets.learn(command.env ?? {});
     return startLineProcess({
       name: NAME,
