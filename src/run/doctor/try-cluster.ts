@@ -49,6 +49,7 @@ export async function tryAttached(trial: Trial, { name, pid, reset }: Attachment
   const what = 'the data of the run is prepared';
   if (failed !== undefined) trial.stop(what, describeFailure(failed));
   if ((reset ?? system.services[0].nodes.prepare) !== undefined) trial.report({ what, works: true });
+  await startClientProgram(trial);
   const before = (await awaitAgreement(trial)).found;
   await useClient(trial);
   await agree(trial, before);

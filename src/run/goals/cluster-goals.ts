@@ -1,6 +1,15 @@
 /** The goals for which only the cluster has the evidence. */
 import type { LocalCluster, PortLink } from '../../cluster/local/index.ts';
-import { type Goal, type Link, type Plan, pursuesGoals, type ResolvedSystem, servicePlanOf, servicesWithClients, worldNamed } from '../../core/index.ts';
+import {
+  type Goal,
+  type Link,
+  type Plan,
+  pursuesGoals,
+  type ResolvedSystem,
+  servicePlanOf,
+  servicesWithClients,
+  worldNamed,
+} from '../../core/index.ts';
 import { seesLinks } from './activity.ts';
 import { goal } from './goal.ts';
 
