@@ -253,7 +253,8 @@ class LocalRun {
   /** A pass must not list a check that could not fail. */
   #withoutBlindChecks(results: Record<string, CheckerResult>): Record<string, CheckerResult> {
     const { crashes, ...others } = results;
-    const isBlind = this.#attached !== undefined && !seesCrashes(this.#options.system, this.#attached);
+    const { system } = this.#options;
+    const isBlind = system.attachment !== undefined && (this.#attached === undefined || !seesCrashes(system, this.#attached));
     return isBlind && crashes?.verdict === 'valid' ? others : results;
   }
 

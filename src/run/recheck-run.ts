@@ -96,13 +96,16 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
   // Only the run itself knew what its system declares, and which findings a failed fault discounts.
   if (earlier === undefined) record.assertions.logs(reader.dir, nodesWithJobs(plan.system));
   const assertions = earlier === undefined ? record.assertions.result() : earlier.results['assertions'];
+  // An attached run that cannot see its processes has no such check.
+  const isBlind = earlier !== undefined && earlier.results['crashes'] === undefined && !worldNamed(plan.world).startsNodes;
+  const crashes = isBlind ? {} : kept('crashes');
   return buildVerdict({
     plan,
     dir: reader.dir,
     startedAt: earlier === undefined ? (brokenOff?.startedAt ?? new Date()) : new Date(earlier.startedAt),
     durationMs: earlier?.durationMs ?? brokenOff?.durationMs ?? 0,
     ...defined({ wallMs: earlier?.wallMs, cpu: earlier?.figures?.cpu, starvation: earlier?.starvation }),
-    results: { ...results, ...kept('liveness'), ...kept('crashes'), ...defined({ trace: earlier?.results['trace'], assertions }), vacuity },
+    results: { ...results, ...kept('liveness'), ...crashes, ...defined({ trace: earlier?.results['trace'], assertions }), vacuity },
     history: record.history,
     faults,
     goals: earlier?.goals,

@@ -30,7 +30,7 @@ it('a run on an attached cluster has keys of its own, proves its faults, and nam
   ])
     expect(await runCli(cwd, ...args)).toMatchObject({ code: 254, stderr: expect.stringContaining('only `faultline run --attach FILE`') });
   expect(data.size).toBe(keyCount);
-  expect(await runCli(cwd, 'check', 'latest')).toMatchObject({ code: 0 });
+  expect(await runCli(cwd, 'check', 'results/latest')).toMatchObject({ code: 0 });
 });
 
 it.each([
