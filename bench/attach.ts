@@ -14,10 +14,12 @@ import { parseArgs } from 'node:util';
 import { LEASE_MS } from '../src/cluster/attached/host/index.ts';
 import type { RunVerdict } from '../src/core/index.ts';
 import {
+  addForeignState,
   askEtcd,
   attachInLab,
   type BuiltInFault,
   damageOn,
+  FOREIGN_KEY,
   type Mishap,
   raftModule,
   raftProgram,
@@ -27,8 +29,6 @@ import {
 import { etcdProgram, type Lab, type LabSettings, startLab, type Transport } from '../src/e2e/support/test-lab.ts';
 import { until } from '../src/test-wait.ts';
 
-const FOREIGN_RULES = 'add table inet foreign; add chain inet foreign input { type filter hook input priority 0; tcp dport 9 drop; }';
-const FOREIGN_KEY = { key: btoa('k0') };
 const CAUGHT_SHARE_MIN = 0.8;
 
 const { values: options } = parseArgs({
@@ -70,8 +70,7 @@ async function withLab<Result>(settings: LabSettings, use: (lab: Lab) => Promise
 /** Also checks that foreign rules and a foreign key stay as they were. */
 function withEtcd(transport: Transport, use: (lab: Lab, transport: Transport) => Promise<boolean>): Promise<boolean> {
   return withLab({ transport, program: etcdProgram }, async (lab) => {
-    for (const node of lab.nodes) await lab.on(node, `nft '${FOREIGN_RULES}'`);
-    await until('etcd', async () => (await askEtcd(lab, 'n1', 'kv/put', { ...FOREIGN_KEY, value: btoa('foreign') })) !== undefined);
+    await addForeignState(lab);
     const before = await readForeignState(lab);
     const holds = await use(lab, transport);
     const isUnchanged = (await readForeignState(lab)) === before;

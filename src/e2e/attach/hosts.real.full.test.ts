@@ -5,12 +5,14 @@ import { until } from '../support/test-cli.ts';
 import { etcdProgram, hasLab, type Lab, startLab } from '../support/test-lab.ts';
 import { makeProject } from '../support/test-own-project.ts';
 import {
+  addForeignState,
   askEtcd,
   attachInLab,
   type BuiltInFault,
   CLIENT_PORT,
   countOwnKeys,
   damageOn,
+  FOREIGN_KEY,
   type Mishap,
   raftModule,
   raftProgram,
@@ -21,8 +23,6 @@ import {
 const { path: cwd, remove } = makeProject();
 afterAll(remove);
 
-const FOREIGN_RULES = 'add table inet foreign; add chain inet foreign input { type filter hook input priority 0; tcp dport 9 drop; }';
-const foreignKey = { key: btoa('k0') };
 const lastVerdict = () => JSON.parse(readFileSync(join(cwd, 'results/latest/verdict.json'), 'utf8'));
 
 describe.for(['ssh', 'podman'] as const)('etcd over %s', (transport) => {
@@ -32,17 +32,17 @@ describe.for(['ssh', 'podman'] as const)('etcd over %s', (transport) => {
 
   beforeAll(async () => {
     lab = await startLab({ transport, program: etcdProgram });
-    for (const node of lab.nodes) rules = await lab.on(node, `nft '${FOREIGN_RULES}' && nft list ruleset`);
-    await until('etcd', async () => (await askEtcd(lab, 'n1', 'kv/put', { ...foreignKey, value: btoa('foreign') })) !== undefined);
+    await addForeignState(lab);
+    rules = await lab.on('n1', 'nft list ruleset');
   });
   afterAll(() => lab?.stop());
 
   async function expectWhole(): Promise<void> {
     for (const node of lab.nodes) {
       await expect.poll(() => lab.on(node, 'nft list ruleset; ls -d /run/faultline 2>&- || true'), { interval: 200 }).toBe(rules);
-      await until(`an answer of ${node}`, async () => (await askEtcd(lab, node, 'kv/range', foreignKey)) !== undefined);
+      await until(`an answer of ${node}`, async () => (await askEtcd(lab, node, 'kv/range', FOREIGN_KEY)) !== undefined);
     }
-    const { kvs } = JSON.parse((await askEtcd(lab, 'n1', 'kv/range', foreignKey)) ?? '');
+    const { kvs } = JSON.parse((await askEtcd(lab, 'n1', 'kv/range', FOREIGN_KEY)) ?? '');
     expect(kvs).toMatchObject([{ value: btoa('foreign'), version: '1' }]);
   }
 
@@ -98,7 +98,6 @@ describe.for(['ssh', 'podman'] as const)('etcd over %s', (transport) => {
   it.for<[string, (lab: Lab) => object, RegExp]>([
     ['another mark', () => ({ name: 'staging' }), /the host of n1.*staging/s],
     ['a host that cannot be reached', ({ exec }) => ({ exec: `${exec.replace('{node}', '-p 1 {node}')}` }), /cannot reach the host of n1/],
-    ['a missing nft', ({ exec }) => ({ exec: `${exec} env PATH=/usr/bin` }), /nft.*--nemesis kill,pause/s],
     ['a wrong pid', () => ({ pid: 'echo 0' }), /`pid` names no running process/],
     [
       'addresses of other nodes',
@@ -110,6 +109,17 @@ describe.for(['ssh', 'podman'] as const)('etcd over %s', (transport) => {
     writeAttachFile(cwd, lab, keysOf(lab));
     const { code, stdout } = await attachInLab(lab, cwd, 'run', '--system', 'etcd').ended;
     expect([code, stdout]).toEqual([254, expect.stringMatching(message)]);
+    expect(await countOwnKeys(lab)).toBe(keysBefore);
+    await expectWhole();
+  });
+
+  it('refuses partitions on a host without a working nft, before the first write', async () => {
+    const keysBefore = await countOwnKeys(lab);
+    writeAttachFile(cwd, lab);
+    await lab.on('n2', 'mount --bind /bin/false /usr/sbin/nft');
+    const { code, stdout } = await attachInLab(lab, cwd, 'run', '--system', 'etcd').ended;
+    await lab.on('n2', 'umount /usr/sbin/nft');
+    expect([code, stdout]).toEqual([254, expect.stringMatching(/the host of n2.*--nemesis kill,pause/s)]);
     expect(await countOwnKeys(lab)).toBe(keysBefore);
     await expectWhole();
   });
@@ -126,7 +136,14 @@ describe.for(['ssh', 'podman'] as const)('etcd over %s', (transport) => {
   it('ends a kill when a supervisor starts the node again', async () => {
     writeAttachFile(cwd, lab, { kill: undefined, start: 'true' });
     const schedule = [{ kind: 'kill', target: 'leader', at: '500ms', for: '5m' }];
-    const suite = { name: 'supervised', system: 'etcd', timeLimit: '10s', limits: { minOkDuringFaults: 0 }, nemesis: { schedule } };
+    const suite = {
+      name: 'supervised',
+      system: 'etcd',
+      workload: 'register',
+      timeLimit: '10s',
+      limits: { minOkDuringFaults: 0 },
+      nemesis: { schedule },
+    };
     writeFileSync(join(cwd, 'supervised.yaml'), JSON.stringify(suite));
     const { code, stdout } = await attachInLab(lab, cwd, 'run', 'supervised.yaml').ended;
     expect([code, stdout]).toEqual([0, expect.stringMatching(/something else started n\d again after a kill/)]);
@@ -143,7 +160,7 @@ describe.skipIf(!hasLab('ssh'))('a Raft store over ssh', () => {
     writeFileSync(join(cwd, 'store.mjs'), raftModule);
     writeAttachFile(cwd, lab);
     const args = ['--system', './store.mjs', '--scenario', 'deposed-leader', '--stop-on-violation'];
-    return attachInLab(lab, cwd, 'run', ...args, '--time-limit', bug === undefined ? '10s' : '90s').ended;
+    return attachInLab(lab, cwd, 'run', ...args, '--time-limit', bug === undefined ? '10s' : '40s').ended;
   }
 
   it('passes', async () => expect(await runOn(undefined)).toMatchObject({ code: 0 }));

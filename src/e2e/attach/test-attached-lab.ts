@@ -78,6 +78,18 @@ export async function askEtcd(lab: Lab, node: string, path: string, body: object
   return code === 0 ? stdout : undefined;
 }
 
+/** Somebody else's key, with a name that workloads use. */
+export const FOREIGN_KEY: { readonly key: string } = { key: btoa('k0') };
+const FOREIGN_RULES = 'add table inet foreign; add chain inet foreign input { type filter hook input priority 0; tcp dport 9 drop; }';
+
+/** Gives each host nftables rules, and etcd a key. That is written only once, even if a request times out and takes effect. */
+export async function addForeignState(lab: Lab): Promise<void> {
+  for (const node of lab.nodes) await lab.on(node, `nft '${FOREIGN_RULES}'`);
+  const compare = [{ ...FOREIGN_KEY, target: 'VERSION', version: 0 }];
+  const success = [{ request_put: { ...FOREIGN_KEY, value: btoa('foreign') } }];
+  await until('etcd', async () => (await askEtcd(lab, 'n1', 'kv/txn', { compare, success })) !== undefined);
+}
+
 export type BuiltInFault = 'partition' | 'pause' | 'kill';
 export type Mishap = 'SIGKILL' | 'SIGSTOP' | 'a cut connection';
 

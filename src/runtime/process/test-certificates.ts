@@ -6,7 +6,10 @@ import { generate } from 'selfsigned';
 export interface TestAuthority {
   /** File with the authority's own certificate. */
   readonly ca: string;
-  sign(name: string, how?: { readonly days?: number; readonly uses?: object }): Promise<{ readonly cert: string; readonly key: string }>;
+  sign(
+    name: string,
+    how?: { readonly days?: number; readonly uses?: object; readonly hostName?: string },
+  ): Promise<{ readonly cert: string; readonly key: string }>;
 }
 
 const dayMs = 24 * 60 * 60 * 1000;
@@ -26,8 +29,8 @@ export async function createTestAuthority(folder: string, name: string): Promise
   });
   return {
     ca: save(`${name}.crt`, own.cert),
-    /** `days`: how long it is valid from two days ago, so one day makes an expired certificate. */
-    async sign(member, { days = 10, uses = { serverAuth: true, clientAuth: true } } = {}) {
+    /** `days`: how long it is valid from two days ago, so one day makes an expired certificate. `hostName` replaces 127.0.0.1. */
+    async sign(member, { days = 10, uses = { serverAuth: true, clientAuth: true }, hostName } = {}) {
       const from = Date.now() - 2 * dayMs;
       const made = await generate([{ name: 'commonName', value: member }], {
         ...kind,
@@ -37,7 +40,7 @@ export async function createTestAuthority(folder: string, name: string): Promise
         extensions: [
           { name: 'basicConstraints', cA: false },
           { name: 'extKeyUsage', ...uses },
-          { name: 'subjectAltName', altNames: [{ type: 7, ip: '127.0.0.1' }] },
+          { name: 'subjectAltName', altNames: [hostName === undefined ? { type: 7, ip: '127.0.0.1' } : { type: 2, value: hostName }] },
         ],
       });
       return { cert: save(`${member}.crt`, made.cert), key: save(`${member}.key`, made.private) };
