@@ -1,6 +1,6 @@
-import { hasLab } from '../src/e2e/support/test-lab.ts';
 import { afterAll, it } from 'vitest';
 import { hasProgram } from '../nodes/test-programs.ts';
+import { hasLab } from '../src/e2e/support/test-lab.ts';
 import { makeFolder } from '../src/test-resources.ts';
 import { expectFigures, runsWithClusters } from './test-tiny-runs.ts';
 

@@ -130,7 +130,7 @@ describe('parsePlan', () => {
         '"world": "local"',
         '"world": "lokal"',
         'plan-bad-value',
-        'world: expected one of local, namespaces, simulated, got "lokal"; did you mean "local"?',
+        'world: expected one of local, namespaces, simulated, attached, got "lokal"; did you mean "local"?',
       ],
       ['"name": "smoke"', '"name": "../x"', 'plan-bad-value', 'name: expected a name of letters'],
       ['"probability": 0.1', '"probability": 1.5', 'plan-bad-value', 'faults[2].probability: expected a number of at most 1, got 1.5'],

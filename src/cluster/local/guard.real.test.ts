@@ -100,8 +100,8 @@ describe('the guard', () => {
       const start = (node, args, done) => cluster.start(node, { args, config: {} }, done);
       const cluster = await completed((done) => createLocalCluster(options, done));
       for (const node of cluster.nodes) await completed((done) => start(node, node === 'n2' ? [] : ['parent'], done));
-      await completed((done) => cluster.pause('n1', done));
-      await completed((done) => cluster.kill('n2', done));
+      await completed((done) => cluster.processes.pause('n1', done));
+      await completed((done) => cluster.processes.kill('n2', done));
       start('n2', ['silent'], () => {});
       process.stdout.write(JSON.stringify({ states: cluster.nodes.map(cluster.state) }) + '\\n');
     `;

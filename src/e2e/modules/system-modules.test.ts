@@ -22,7 +22,7 @@ const invalidModules: readonly (readonly [what: string, text: string, code: stri
   ['has no default export', `export const system = ${system}; export const b = 1;`, 'system-module-invalid', 'exports only b, system'],
   ['exports nothing', '', 'system-module-invalid', 'the module exports nothing'],
   ['exports something else', 'export default () => {};', 'system-module-invalid', 'its default export is no system:\n  expected an object'],
-  ['has no launch function', "export default { name: 'mine' };", 'system-module-invalid', 'launch: expected a function, got nothing'],
+  ['has no client', "export default { name: 'mine' };", 'system-module-invalid', 'client: expected a function, got nothing'],
 ];
 
 describe('modules of systems', () => {
