@@ -31,7 +31,9 @@ const FAULTS_MAX = 20;
 
 export function renderIssue(issue: Issue): string {
   const { plan, run, steps } = issue;
-  const world = worldNamed(plan.world).deterministic ? 'in a deterministic simulation' : 'as real processes';
+  const { deterministic, startsNodes } = worldNamed(plan.world);
+  const ofProcesses = startsNodes ? 'as real processes' : 'on a cluster that was already running';
+  const world = deterministic ? 'in a deterministic simulation' : ofProcesses;
   const size = `${plural(plan.system.nodes.length, 'node')} and ${plural(plan.load.concurrency, 'client')}`;
   const blocks = [
     `# ${escaped(`${plan.system.name}: ${run.headline ?? run.outcome}`)}`,
@@ -68,15 +70,22 @@ function faultLines(faults: readonly FaultReport[]): string[] {
 }
 
 function reproduction({ plan, run, versions, missingFiles, variables, maskedFiles }: Issue): string[] {
-  const { deterministic } = worldNamed(plan.world);
+  const { deterministic, startsNodes } = worldNamed(plan.world);
   const steps = [`Go to the attached folder, and install Faultline ${escaped(versions.faultline)} there.`];
   if (missingFiles.length > 0) steps.push('Add the files listed below, at these paths.');
   steps.push(`Install the programs and packages that ${escaped(plan.system.from ?? plan.system.name)} uses.`);
   if (variables.length > 0) steps.push(`Set ${escaped(variables.join(', '))} in your environment.`);
   if (maskedFiles.length > 0) steps.push(`Replace \`REDACTED\` in ${escaped(maskedFiles.join(' and '))} where the value matters.`);
+  if (!startsNodes) steps.push(describeAttachFile(plan));
   steps.push(`Run \`${run.reproduce}\`. It exits with 1 for a violation, and with 0 for a pass.`);
   if (!deterministic) steps.push('If it passes, add `--repeat 10`: the timing of real processes varies.');
   return steps;
+}
+
+function describeAttachFile({ system, faults, aims }: Issue['plan']): string {
+  const names = escaped([...new Set(aims?.randomFaults ?? faults.map(({ kind }) => kind))].join(', '));
+  const needs = `the nodes ${escaped(system.nodes.join(', '))}${names === '' ? '' : ` and the faults ${names}`}`;
+  return `Start a cluster, and describe it in \`attach.yaml\`, with ${needs}. Faultline's docs/guides/attach.md shows how.`;
 }
 
 function versionLines({ plan, versions: { system = 'not recorded', images, faultline, exportedOn } }: Issue): string[] {

@@ -5,7 +5,7 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { release, type } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { badInput, defined, messageOf, type Plan, type RunVerdict, variablesOf } from '../../core/index.ts';
+import { badInput, defined, messageOf, type Plan, type RunVerdict, variablesOf, worldNamed } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
 import { type BundleVersions, renderIssue } from '../../report/index.ts';
 import { isSecretName, lineShape, logTimeShape, noteShape, observationShape, REDACTED, type Shape } from '../../secrets/index.ts';
@@ -47,7 +47,8 @@ export function writeBundle(dir: string, target: string, warn: (warning: string)
   const inputs = inputsOf(description, redactor);
   for (const [path, text] of inputs) write(join(target, path), text);
   copyRecord(reader, target, redactor);
-  const reproduce = ['npx faultline run plan.json', ...env.map((name) => `--env ${name}`)].join(' ');
+  const attach = worldNamed(reader.plan.world).startsNodes ? [] : ['--attach attach.yaml'];
+  const reproduce = ['npx faultline run plan.json', ...attach, ...env.map((name) => `--env ${name}`)].join(' ');
   // The reader of a bundle has neither the suite nor the folder that these commands name.
   const { nextSteps, ...redacted } = redactor.verdict(recorded);
   const first = leadingFinding(redacted.results)?.finding;
