@@ -45,6 +45,8 @@ export interface Clocks {
 /** The faults that an attach file defines. */
 export interface CommandFaults {
   has(kind: string): boolean;
+  /** The kind of a fault whose commands have begun on this node and not ended. */
+  inForceOn(node: NodeId): string | undefined;
   /** Calls back once the fault is proven, or is known to have failed. `end` must follow in any case; its error breaks the run. */
   begin(kind: string, node: NodeId, done: (proof: CommandProof, end: (ended: Done) => void) => void): void;
 }

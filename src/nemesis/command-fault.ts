@@ -1,6 +1,6 @@
 /** A fault that the file of `--attach` defines by commands. The cluster runs and proves them; this turns its answers into one proof. */
 import type { Cluster, CommandFaults, CommandProof } from '../cluster/index.ts';
-import { type Done, forAll, type NodeId } from '../core/index.ts';
+import { type Done, forAll, type Ms, type NodeId } from '../core/index.ts';
 import { type ActiveFault, inForce, proveStrikes } from './active-fault.ts';
 import type { Strike } from './targets.ts';
 
@@ -9,6 +9,8 @@ const UNPROVEN: Strike = { state: 'idle', reason: 'ran, effect not checked: it h
 
 interface CommandFaultContext {
   readonly cluster: Pick<Cluster, 'state'>;
+  /** Given if the fault was drawn, not written by the user. */
+  endOfDrawn?(): Ms;
   /** Ends the run because a fault may stay in force. */
   failed(error: Error): void;
 }
@@ -17,14 +19,21 @@ export function createCommandFault(
   kind: string,
   nodes: readonly NodeId[],
   commands: CommandFaults,
-  { cluster, failed }: CommandFaultContext,
+  { cluster, endOfDrawn, failed }: CommandFaultContext,
 ): ActiveFault {
   const proofs = new Map<NodeId, CommandProof>();
+  // Commands are written for a node that is whole, and may outlast their time in a drawn schedule.
+  const inForceBefore = new Map(nodes.map((node) => [node, endOfDrawn && commands.inForceOn(node)]));
   const ends: ((ended: Done) => void)[] = [];
 
   function beginOn(node: NodeId, done: () => void): void {
     if (cluster.state(node) !== 'up') {
       proofs.set(node, { state: 'merged' });
+      return done();
+    }
+    const other = inForceBefore.get(node);
+    if (other !== undefined) {
+      proofs.set(node, { state: 'idle', reason: `it was not injected, because ${other} had not ended there` });
       return done();
     }
     commands.begin(kind, node, (proof, end) => {

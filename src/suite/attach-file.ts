@@ -34,7 +34,7 @@ const hostPattern = /^[A-Za-z\d][A-Za-z\d_.-]{0,252}$/;
 const faultPattern = /^[a-z][a-z\d-]{0,62}$/;
 const namePattern = /^[A-Za-z\d][\w.:@/-]{0,199}$/;
 
-const expectedCommand = 'expected a command for sh, as a text';
+const expectedCommand = "expected a command for sh, as a text (a word like 'true' needs quotes)";
 const command = z.string({ error: expectedCommand }).trim().min(1, { error: expectedCommand });
 const expectedAddress = 'expected HOST:PORT, like db1.test:2379 or [fd00::1]:2379';
 const address = z.string({ error: expectedAddress });

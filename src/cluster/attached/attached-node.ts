@@ -82,7 +82,8 @@ export class AttachedNode {
     const bound = readyBound(readyTimeoutMs);
     const failure = await this.awaitAnswer(bound);
     if (failure !== undefined) {
-      const advice = 'Check its address and login, and that it runs: Faultline does not start it. The fields `ready` and `status` say how it is asked.';
+      const advice =
+        'Check its address and login, and that it runs: Faultline does not start it. A `ready` or `status` of the module that is a command or a function must dial `{host}` or `host`.';
       throw refusal(`${attachment.file}: ${this.#title} did not answer ${withinBound(bound)}: ${failure.reason}. ${advice}`);
     }
     if (this.#remote === undefined) return;
@@ -103,7 +104,8 @@ export class AttachedNode {
     const result = await probe(this.name, pauseMs);
     await host.resume(commands);
     if (!('answer' in result)) return;
-    const advice = 'So the address leads to another node or cluster than `exec`, or `pid` names another process. Nothing was written.';
+    const advice =
+      'So the address leads to another node or cluster than `exec`, or `pid` names another process, or `ready` and `status` of the module do not dial `{host}`. Nothing was written.';
     throw refusal(`${attachment.file}: ${this.#title} answered while its process was paused. ${advice}`);
   }
 

@@ -59,6 +59,10 @@ export class FaultCommands {
     return { ...(await use.begin()), end };
   }
 
+  inForceOn(node: NodeId): string | undefined {
+    return [...this.#open.values()].find(({ affected }) => affected.some(({ name }) => name === node))?.kind;
+  }
+
   /** Runs each `end` that is still owed. To be called after the signal was aborted. */
   async close(): Promise<void> {
     const results = await Promise.allSettled([...this.#open.values()].map((use) => use.undo()));
@@ -67,11 +71,11 @@ export class FaultCommands {
 }
 
 class CommandUse {
-  readonly #kind: string;
+  readonly kind: string;
   readonly #fault: CommandFault;
   readonly #node: NodeId;
   readonly #options: FaultCommandsOptions;
-  readonly #affected: readonly AttachedNode[];
+  readonly affected: readonly AttachedNode[];
   #releases: (() => void)[] = [];
   /** Set from before `begin` runs. */
   #beginning: Promise<ShellResult> | undefined;
@@ -80,11 +84,11 @@ class CommandUse {
   #isProven = false;
 
   constructor(kind: string, fault: CommandFault, node: NodeId, options: FaultCommandsOptions) {
-    this.#kind = kind;
+    this.kind = kind;
     this.#fault = fault;
     this.#node = node;
     this.#options = options;
-    this.#affected = [...options.nodes.values()].filter(({ name }) => name === node || !namesNode(fault.begin));
+    this.affected = [...options.nodes.values()].filter(({ name }) => name === node || !namesNode(fault.begin));
   }
 
   async begin(): Promise<CommandProof> {
@@ -96,7 +100,7 @@ class CommandUse {
       return { state: 'idle', reason: `it was not injected, because its \`proof\` ${describeFailure(before)}` };
 
     this.#options.signal.throwIfAborted();
-    this.#releases = this.#affected.map((node) => node.allowNewProcess());
+    this.#releases = this.affected.map((node) => node.allowNewProcess());
     if (end !== undefined) this.#releaseGuard = this.#options.guard.undoLater(`\`end\` of ${this.#title}`, this.#commandOf(end));
     this.#beginning = this.#run(begin);
     const begun = await this.#beginning;
@@ -123,7 +127,7 @@ class CommandUse {
       if (last.failure === undefined) throw this.#notEnded(`after ${formatDuration(withinMs)}, its \`proof\` still succeeds. ${advice}`);
     }
     const bound = readyBound(Math.max(this.#options.readyTimeoutMs, withinMs));
-    await Promise.all(this.#affected.filter(({ state }) => state === 'up').map((node) => node.awaitAnswer(bound)));
+    await Promise.all(this.affected.filter(({ state }) => state === 'up').map((node) => node.awaitAnswer(bound)));
     for (const release of this.#releases) release();
   }
 
@@ -169,6 +173,6 @@ class CommandUse {
   }
 
   get #title(): string {
-    return `the fault ${this.#kind}${namesNode(this.#fault.begin) ? ` of ${this.#node}` : ''}`;
+    return `the fault ${this.kind}${namesNode(this.#fault.begin) ? ` of ${this.#node}` : ''}`;
   }
 }

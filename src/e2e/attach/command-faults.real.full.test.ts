@@ -46,6 +46,39 @@ describe('a fault of commands', () => {
     expect([code, stdout]).toEqual([0, expect.stringMatching(/faults +\d+ took effect\n/)]);
   });
 
+  it('does not excuse the downtime of an endpoint', async () => {
+    const { cwd, attachWith } = await startAttachedStore();
+    attachWith({});
+    const endpoint = JSON.parse(readFileSync(join(cwd, 'staging.yaml'), 'utf8')).nodes.east;
+    const failover = { begin: 'touch east.down # {host}', proof: 'test -e east.down', end: 'rm -f east.down' };
+    attachWith({ nodes: undefined, endpoint, faults: { failover } });
+    const schedule = [{ kind: 'failover', target: 'endpoint', at: '1s', for: '2s' }];
+    const suite = { name: 'gated', system: './store.mjs', workload: 'register', timeLimit: '4s', nemesis: { schedule } };
+    writeFileSync(join(cwd, 'gated.yaml'), JSON.stringify({ ...suite, limits: { minOkDuringFaults: 0 }, gate: { downtime: '500ms' } }));
+    const { code, stdout } = await runBuilt(cwd, 'run', 'gated.yaml', '--attach', 'staging.yaml');
+    expect(stdout).not.toContain('left no majority');
+    // A busy machine leaves the limit undecided.
+    expect([1, 2], stdout).toContain(code);
+  });
+
+  it('that is drawn never begins on a node that another one holds', async () => {
+    const { cwd, attachWith } = await startAttachedStore();
+    const slow = (name: string) => ({
+      begin: `mkdir busy || touch overlapped; touch ${name}`,
+      proof: `test -e ${name}`,
+      end: `sleep 2; rm -rf busy ${name}`,
+    });
+    attachWith({ faults: { first: slow('first'), second: slow('second') } });
+    const nemesis = { faults: ['first', 'second'], interval: '500ms', duration: '200ms' };
+    writeFileSync(
+      join(cwd, 'often.yaml'),
+      JSON.stringify({ name: 'often', system: './store.mjs', workload: 'register', timeLimit: '5s', nemesis }),
+    );
+    await runBuilt(cwd, 'run', 'often.yaml', '--attach', 'staging.yaml', '--seed', '1');
+    expect(readFileSync(join(cwd, 'results/latest/verdict.json'), 'utf8')).toContain('had not ended there');
+    expect(existsSync(join(cwd, 'overlapped'))).toBe(false);
+  });
+
   it('whose `end` does not end it breaks the run', async () => {
     const { cwd, attachWith } = await startAttachedStore();
     attachWith({ faults: { outage: { ...outage, end: 'true', within: '300ms' } } });
@@ -104,6 +137,11 @@ it('two seeds and a stored plan each get new keys on the same cluster', async ()
   expect(await runBuilt(cwd, ...runArguments, '--seed', '1,2')).toMatchObject({ code: 0 });
   expect(await runBuilt(cwd, 'run', 'results/latest/plan.json', '--attach', 'staging.yaml')).toMatchObject({ code: 0 });
   expect(new Set([...data.keys()].slice(1).map((key) => key.split('_')[0])).size).toBe(3);
+
+  expect(await runBuilt(cwd, 'report', 'latest', '--export', 'bundle', '--output', 'bundle')).toMatchObject({ code: 0 });
+  const issue = readFileSync(join(cwd, 'bundle/ISSUE.md'), 'utf8');
+  expect(issue).toMatch(/with the nodes east, west and the faults outage.*run plan\.json --attach attach\.yaml/s);
+  expect(existsSync(join(cwd, 'bundle/staging.yaml'))).toBe(false);
 });
 
 it('no credential of a command or of the environment is stored or shown', async () => {

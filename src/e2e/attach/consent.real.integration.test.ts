@@ -28,7 +28,10 @@ it('a run on an attached cluster has keys of its own, proves its faults, and nam
     ['shrink', 'latest'],
     ['replay', 'latest', '--world', 'local'],
   ])
-    expect(await runCli(cwd, ...args)).toMatchObject({ code: 254, stderr: expect.stringContaining('only `faultline run --attach FILE`') });
+    expect(await runCli(cwd, ...args)).toMatchObject({
+      code: 254,
+      stderr: expect.stringContaining('only `faultline run PLAN --attach FILE`'),
+    });
   expect(data.size).toBe(keyCount);
   expect(await runCli(cwd, 'check', 'results/latest')).toMatchObject({ code: 0 });
 });
@@ -66,7 +69,11 @@ it('a module without `launch` is refused without --attach, and an application wi
   expect(local).toMatchObject({ code: 254, stderr: expect.stringContaining('launch: expected a function, got nothing') });
 
   attachWith({});
-  const application = { name: 'shop', services: { api: { command: 'true {port}' } }, actions: { buy: { service: 'api', request: 'POST /' } } };
+  const application = {
+    name: 'shop',
+    services: { api: { command: 'true {port}' } },
+    actions: { buy: { service: 'api', request: 'POST /' } },
+  };
   writeFileSync(join(cwd, 'shop.yaml'), JSON.stringify(application));
   const attached = await runCli(cwd, 'run', '--system', './shop.yaml', '--attach', 'staging.yaml');
   expect(attached).toMatchObject({ code: 254, stderr: expect.stringContaining('expected a system without services') });

@@ -73,10 +73,11 @@ function attachedService(service: ResolvedService, { isEndpoint, logs }: Attachm
 }
 
 /** The cluster runs the commands, not `begin`. As a `control`, the fault ends before the majority phase, which knows nothing of its effect. */
-function asFaultOfSystem({ target }: CommandFault, { file }: Attachment): ServiceFault {
+function asFaultOfSystem({ target }: CommandFault, { file, isEndpoint }: Attachment): ServiceFault {
   const control = (): Promise<void> => Promise.reject(new TypeError('Expected an attached cluster for a fault of commands.'));
-  // With `all`, the commands choose whom they strike, and the downtime must not take every node for gone.
-  return { description: `runs its commands in ${file}`, begin: { control }, target, ...(target !== 'all' && { isolates: true }) };
+  // The downtime excuses the time in which isolated nodes leave no majority. That is not known if the commands choose their nodes.
+  const isolates = target !== 'all' && !isEndpoint;
+  return { description: `runs its commands in ${file}`, begin: { control }, target, ...(isolates && { isolates }) };
 }
 
 /** The checkers of the system's protocol that an attached cluster gives too little to check. */
@@ -106,7 +107,8 @@ export function requireAttachable(plan: Plan, system: ResolvedSystem, workload: 
 }
 
 export function notAttached(file?: string): Error {
-  const how = 'only `faultline run --attach FILE` attaches. Add that option to run the plan again, and --scenario to narrow it down';
+  const how =
+    'only `faultline run PLAN --attach FILE` runs it. To narrow it down, add --scenario, or test the same system without --attach';
   return badInput('not-attached', `this plan is for a cluster that already runs, and ${how}`, file === undefined ? undefined : { file });
 }
 

@@ -9,7 +9,7 @@ export default defineSystem({
     args: ['--bind', '127.0.0.1', '--port', `${ports.client}`, '--dir', dataFolder, '--appendonly', 'yes', '--appendfsync', 'always'],
     listens: { client: ports.client, peer: ports.client },
   }),
-  status: { file: 'redis-cli', args: ['-e', '-p', '{client}', 'dbsize'] },
+  status: { file: 'redis-cli', args: ['-e', '-h', '{host}', '-p', '{client}', 'dbsize'] },
   operations: ['read', 'write', 'cas'],
   client: programClient({ command: 'python3 client.py' }),
 });

@@ -34,7 +34,7 @@ export default defineSystem({
   },
 
   // What all nodes must agree on after the faults: the output of a command. A node is ready as soon as it succeeds.
-  status: { file: 'redis-cli', args: ['-p', '{client}', 'dbsize'] },
+  status: { file: 'redis-cli', args: ['-h', '{host}', '-p', '{client}', 'dbsize'] },
 
   client: asyncClient({
     open: async (address) => address,
