@@ -27,6 +27,7 @@ import {
   writeAttachFile,
 } from '../src/e2e/attach/test-attached-lab.ts';
 import { etcdProgram, type Lab, type LabSettings, startLab, type Transport } from '../src/e2e/support/test-lab.ts';
+import { summarize } from '../src/run/index.ts';
 import { until } from '../src/test-wait.ts';
 
 const CAUGHT_SHARE_MIN = 0.8;
@@ -111,9 +112,9 @@ async function findStaleReads(): Promise<boolean> {
   let caughtCount = 0;
   for (let seed = 1; seed <= runCount; seed += 1) {
     const settings = { transport: 'ssh', program: raftProgram('leader-read-unconfirmed') } as const;
-    const { outcome, headline, results } = await withLab(settings, (lab) => runByDefault(lab, './store.mjs', seed));
-    console.log(`deposed leader, seed ${seed}: ${outcome}: ${headline}`);
-    if (results['linearizability']?.verdict === 'invalid') caughtCount += 1;
+    const verdict = await withLab(settings, (lab) => runByDefault(lab, './store.mjs', seed));
+    console.log(`deposed leader, seed ${seed}: ${verdict.outcome}: ${summarize(verdict).headline}`);
+    if (verdict.results['linearizability']?.verdict === 'invalid') caughtCount += 1;
   }
   console.log(`a deposed leader that answers reads: caught in ${caughtCount} of ${runCount}`);
   return caughtCount >= CAUGHT_SHARE_MIN * runCount;
