@@ -84,7 +84,9 @@ describe.for(transports)('a host over $transport', ({ transport, isMissing }) =>
     await hosts.on(`kill -KILL ${(await findWatchdog()).parent}`);
     expect(await killing).toMatchObject({ code: 'host-lost' });
     await hosts.expectWhole();
-    expect(await hosts.processes(/^(timeout .*|sh -c )?sleep 7002/)).toEqual([]);
+    expect(await hosts.processes(/^(sh -c )?sleep 7002/)).toEqual([]);
+    // The `timeout` of BusyBox leaves a watcher in a session of its own, which looks for its command once a second.
+    await expect.poll(() => hosts.processes(/^timeout .*sleep 7002/)).toEqual([]);
   });
 
   it('lets a start command that is in flight end, and does not repeat it', async () => {
