@@ -228,7 +228,7 @@ export const fault: Schema = checked<Partial<Record<keyof ServiceFault, unknown>
       purpose: oneOf(faultPurposes),
       rebuildWith: that('settings like { joins: true }', (value) => isPlainObject(value) && isJson(value)),
       timeoutMs: aCount,
-      ...each(onlyTrue, 'isolates', 'isInstant'),
+      ...each(onlyTrue, 'isolates', 'rebuilds', 'isInstant'),
       target: aName,
       liarsMax: aFunction,
       minNodes: aCount,

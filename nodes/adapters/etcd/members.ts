@@ -29,6 +29,7 @@ export const memberReplacement: ServiceFault = {
   description: 'removes a node from the members, empties it, adds it as a learner, and promotes it',
   purpose: 'membership',
   isolates: true,
+  rebuilds: true,
   minNodes: 3,
   begin: { control: removeVoter },
   end: { control: restoreVoter },
@@ -57,8 +58,6 @@ async function addAndRemoveLearner(node: Endpoint): Promise<Json> {
 }
 
 async function removeVoter(cluster: ControlledCluster): Promise<Json> {
-  // A removed member could never return.
-  if (cluster.keyPrefix !== undefined) throw new Error('member-replacement must empty a node, which is impossible with --attach');
   const [target = ''] = cluster.targets;
   const leader = leaderOf(cluster);
   // A linearizable read would keep the change from a partitioned leader.

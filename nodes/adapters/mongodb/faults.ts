@@ -53,6 +53,7 @@ export const memberRemoval: ServiceFault = {
 export const memberReplacement: ServiceFault = {
   ...memberRemoval,
   description: 'removes a member from the replica set, deletes its data, and adds it again, so that it makes an initial sync',
+  rebuilds: true,
   begin: { control: (cluster) => remove(cluster, { mustEmpty: true }) },
 };
 

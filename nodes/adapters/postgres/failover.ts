@@ -12,13 +12,13 @@ export const failover: ServiceFault = {
     'partitions and then kills the primary, promotes the standby with the most WAL, and rebuilds the old primary and any standby that cannot catch up',
   target: 'leader',
   isolates: true,
+  rebuilds: true,
   minNodes: 2,
   begin: { control: failOverAlone },
 };
 
 async function failOverAlone(cluster: ControlledCluster): Promise<Json> {
   const { state, targets } = cluster;
-  if (cluster.keyPrefix !== undefined) throw new Error('failover must rebuild the old primary, which is impossible with --attach');
   if (state['isFailingOver'] === true) throw refusal('another failover is in progress');
   if (!targets.includes(primaryOf(cluster))) throw refusal(`the primary is ${primaryOf(cluster)}, not ${targets.join(' or ')}`);
   if (cluster.nodes.length === 1) throw refusal('there is no standby');

@@ -23,6 +23,7 @@ export const memberRemoval: ServiceFault = {
 export const memberReplacement: ServiceFault = {
   ...membership,
   description: 'removes a server from the ensemble, empties it, and adds it again when it has caught up',
+  rebuilds: true,
   end: { control: (cluster) => restoreVoter(cluster, { empties: true }) },
 };
 

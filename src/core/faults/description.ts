@@ -158,6 +158,8 @@ export interface ServiceFault {
   readonly timeoutMs?: number;
   /** An affected node may be unable to serve, so only a minority is affected at one time. */
   readonly isolates?: true;
+  /** Its `control` calls `rebuild`, so `--attach` refuses it before it has changed anything. */
+  readonly rebuilds?: true;
   /** The fault is over as soon as it is answered. */
   readonly isInstant?: true;
   /** Whom a random schedule strikes. Default: `one`. */

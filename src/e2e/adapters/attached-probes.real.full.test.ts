@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { etcd } from '../../../nodes/adapters/etcd/system.ts';
 import { postgres } from '../../../nodes/adapters/postgres/system.ts';
 import { hasProgram } from '../../../nodes/test-programs.ts';
-import type { ControlledCluster, ProbeFunction, ServiceFault } from '../../core/index.ts';
+import type { ProbeFunction } from '../../core/index.ts';
 import { deadline } from '../../test-wait.ts';
 import { makeFolder } from '../support/test-cli.ts';
 import { canStartPostgres, host, type RunningEtcd, type RunningPostgres, startEtcd, startPostgres } from './test-running-servers.ts';
@@ -19,14 +19,6 @@ function call(probe: unknown, port = 0): Promise<unknown> {
   const node = { node: 'n1', host, ports, programs: {}, signal: new AbortController().signal, state: {}, keyPrefix };
   return Promise.resolve().then(() => (probe as ProbeFunction)(node));
 }
-
-it.each<[string, ServiceFault | undefined]>([
-  ['member-replacement', etcd.faults?.['member-replacement']],
-  ['failover', postgres.faults?.['failover']],
-])('%s refuses before it uses the cluster', async (name, fault) => {
-  const cluster = { keyPrefix } as ControlledCluster;
-  await expect(Object(fault?.begin).control(cluster)).rejects.toThrow(new RegExp(`^${name} must .* impossible with --attach`));
-});
 
 describe.runIf(hasProgram('etcd'))('etcd', () => {
   let servers: RunningEtcd;

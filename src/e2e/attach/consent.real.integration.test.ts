@@ -63,6 +63,19 @@ it.each<[string, readonly string[], object, string]>([
   expect(existsSync(join(cwd, 'asked'))).toBe(false);
 });
 
+it.each([
+  ['etcd', 'member-replacement'],
+  ['mongodb', 'member-replacement'],
+  ['postgres', 'failover'],
+  ['zookeeper', 'member-replacement'],
+])('the fault of %s that empties a node is refused before the cluster is contacted', async (system, fault) => {
+  const { cwd, attachWith } = await startAttachedStore();
+  attachWith({ identity: 'touch asked', reset: 'true', moduleFaults: [fault] });
+  const result = await runCli(cwd, 'run', '--system', system, '--attach', 'staging.yaml');
+  expect(result).toMatchObject({ code: 254, stderr: expect.stringContaining(`${fault} empties a node`) });
+  expect(existsSync(join(cwd, 'asked'))).toBe(false);
+});
+
 it('a module without `launch` is refused without --attach, and an application with it', async () => {
   const { cwd, attachWith } = await startAttachedStore();
   const local = await runCli(cwd, 'run', '--system', './store.mjs');

@@ -138,7 +138,8 @@ function whyNotModuleFault(name: string, { name: system, catalog: { faults = {} 
   const fault = Object.hasOwn(faults, name) ? faults[name] : undefined;
   if (fault === undefined)
     return `moduleFaults: expected faults of ${system} (${known.join(', ') || 'it has none'}), got "${name}"${didYouMean(name, known)}`;
-  if (fault.rebuildWith !== undefined) return `moduleFaults: ${name} empties a node, which an attached run never does`;
+  if (fault.rebuildWith !== undefined || fault.rebuilds === true)
+    return `moduleFaults: ${name} empties a node, which an attached run never does`;
   return 'restartWith' in fault.begin
     ? `moduleFaults: ${name} restarts a node with other settings, which needs nodes that Faultline starts`
     : undefined;
