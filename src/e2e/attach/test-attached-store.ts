@@ -32,6 +32,8 @@ export interface AttachedStore {
   /** At first, somebody else's value under a key that workloads use. */
   readonly data: Map<string, unknown>;
   readonly adminRequests: string[];
+  /** Of the first node. */
+  readonly address: string;
   /** Writes `staging.yaml` with these keys beside the usual ones. */
   attachWith(keys: object): void;
   /** The nodes that have the fault `outage` now. */
@@ -71,6 +73,7 @@ export async function startAttachedStore(): Promise<AttachedStore> {
     cwd,
     data,
     adminRequests,
+    address: nodes['east'] ?? '',
     attachWith: (keys) => writeFileSync(join(cwd, 'staging.yaml'), JSON.stringify({ name, nodes, identity: `echo ${name}`, ...keys })),
     downNodes: () => Object.keys(nodes).filter(isDown),
     storedText() {

@@ -39,7 +39,7 @@ import { type ClientRole, givesUpAfter, roleOf } from './roles.ts';
 import { type ClientRules, clientRulesOf, openClient } from './service-clients.ts';
 import { SharedKeys } from './shared-keys.ts';
 
-interface ThreadsOptions {
+export interface ThreadsOptions {
   readonly plan: Plan;
   readonly cluster: Cluster;
   readonly system: ResolvedSystem;

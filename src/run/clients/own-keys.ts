@@ -45,11 +45,16 @@ interface OwnKeysOptions {
  */
 export function ownKeysWrapper(options: OwnKeysOptions): (client: Client) => Client {
   const { system, workload, operations } = options;
-  // The run's copy of a module's workload is guarded, so a sample that throws would break the run.
-  const unguarded = system.catalog.workloads?.find(({ name }) => name === workload.name) ?? workload;
-  const renames = whyNotRenamed(system, unguarded) === undefined;
+  const renames = renamesKeys(system, workload);
   if (renames) requireConfined(system, workload.name, operations);
   return (client) => wrapClient(client, renames, options);
+}
+
+/** Whether the keys of an attached run get its prefix. */
+export function renamesKeys(system: ResolvedSystem, workload: Workload): boolean {
+  // The run's copy of a module's workload is guarded, so a sample that throws would break the run.
+  const unguarded = system.catalog.workloads?.find(({ name }) => name === workload.name) ?? workload;
+  return whyNotRenamed(system, unguarded) === undefined;
 }
 
 function wrapClient(client: Client, renames: boolean, { keyPrefix, clock, operations }: OwnKeysOptions): Client {

@@ -53,6 +53,7 @@ import {
 } from './core-phase.ts';
 import { FinalChecks } from './final-checks.ts';
 import { KnownHangs } from './known-hangs.ts';
+import { refuseLeftoverData } from './leftover-data.ts';
 import { type LivenessEvidence, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { Outages } from './outages.ts';
@@ -362,8 +363,13 @@ class Phases implements RunPhases {
     this.#watch.pollStatuses();
     this.#awaitConvergence(1, ({ state }) => {
       this.#evidence.togetherAtStart = state !== 'apart';
-      if (!this.#over) this.#checks.awaitWorkers(() => this.#controls.beforeFaults(() => this.#safety()));
+      if (!this.#over) refuseLeftoverData(this.#options, this.#watch.fitNodes(), (refusal) => this.#beforeLoad(refusal));
     });
+  }
+
+  #beforeLoad(refusal?: Error): void {
+    if (refusal !== undefined) this.#finish(refusal);
+    else if (!this.#over) this.#checks.awaitWorkers(() => this.#controls.beforeFaults(() => this.#safety()));
   }
 
   #awaitConvergence(timeoutFactor: number, done: Parameters<typeof awaitConvergence>[1]): void {
