@@ -69,6 +69,10 @@ function sortingTimes(results: Results): ReadonlyMap<Finding, Ms> {
       else timesMs.set(finding, endMs);
     }
   }
+  // A rule that seems broken by a false trace may be dated earlier than the first falsehood that could be shown.
+  const ofTraces = [...timesMs].flatMap(([finding, atMs]) => (finding.trace === undefined || isSeenByClients(finding) ? [] : [atMs]));
+  const [falsehood] = results['trace']?.findings ?? [];
+  if (falsehood !== undefined && ofTraces.length > 0) timesMs.set(falsehood, Math.min(...ofTraces));
   return timesMs;
 }
 
