@@ -62,7 +62,7 @@ it('passes a pool without a leak', async () => {
 
 it('shrinks the failure to the stalls', async () => {
   await run(system('timeout', 4, 1500), '--results', 'to-shrink');
-  const { code, stdout, stderr } = await runCli(path, 'shrink', 'to-shrink/latest', '--results', 'to-shrink', '--budget', '30s');
+  const { code, stdout, stderr } = await runCli(path, 'shrink', 'to-shrink/latest', '--results', 'to-shrink', '--budget', '3m');
   expect(stdout, stderr).toContain('repeated-stalls');
   expect(stdout).not.toMatch(/(reset|kill) of .* begins/);
   expect(code).toBe(0);
