@@ -14,6 +14,7 @@ import type { RaftState } from './state.ts';
 import { type Compacted, partFile, type Snapshot } from './storage.ts';
 
 const SMALL_SNAPSHOT_BYTES = 1024 * 1024;
+const LONG_REPLAY_ENTRIES = 2500;
 /** Parts of a snapshot that are read at once when the node starts, so that it does not wait for the disk. */
 const PARALLEL_READS = 8;
 
@@ -55,6 +56,8 @@ export class Snapshots {
    * refers to.
    */
   #isCompacting = false;
+  /** The end of the log when this process applied its first entry. */
+  #replayedIndex: number | undefined;
 
   /** This node's place among all nodes: 0 for the first, below 1 for the last. */
   readonly #turn: number;
@@ -69,15 +72,19 @@ export class Snapshots {
 
   /**
    * Begins a snapshot every `snapshotEntries` entries. The nodes take turns, because a node is slow while it replaces its log. A large state is
-   * written less often: only once the log has half its size (thesis 5.1.2).
+   * written less often: only once the log has half its size (thesis 5.1.2). A node that has replayed a long log after its start also
+   * begins one, so that it does not replay the same entries after each restart.
    */
   onApplied(): void {
     const { appliedIndex, snapshot, config, log } = this.#state;
+    this.#replayedIndex ??= log.lastIndex;
     const snapshotBytes = (snapshot?.partCount ?? 0) * config.snapshotPartBytes;
     if (snapshotBytes > SMALL_SNAPSHOT_BYTES && log.bytes < snapshotBytes / 2) return;
     const turn = config.snapshotEntries * this.#turn;
     const countAt = (index: number): number => Math.floor((index + turn) / config.snapshotEntries);
-    if (countAt(appliedIndex) > countAt(snapshot?.index ?? 0)) this.begin(() => {});
+    const snapshotIndex = snapshot?.index ?? 0;
+    const hasReplayedMuch = Math.min(appliedIndex, this.#replayedIndex) - snapshotIndex >= LONG_REPLAY_ENTRIES;
+    if (hasReplayedMuch || countAt(appliedIndex) > countAt(snapshotIndex)) this.begin(() => {});
   }
 
   /**
