@@ -66,7 +66,8 @@ export interface ExaminedKey {
  * with stale reads.
  */
 export function worstKeys(model: Model, { partitions }: CheckResult, source: EventSource, keepsAll = false): ExaminedKey[] {
-  const invalid = partitions.filter(({ verdict }) => verdict === 'invalid');
+  // Of a history that was checked in batches, only some invalid keys have their evidence and their events.
+  const invalid = partitions.filter((part) => part.verdict === 'invalid' && 'evidence' in part);
   if (!isRegister(model)) return invalid.slice(0, keepsAll ? undefined : findingsLimit).map((part) => ({ part, severity: 0 }));
   const positions = positionsOfKeys(
     source,

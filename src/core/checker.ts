@@ -3,6 +3,7 @@ import type { Json, JsonObject } from './json.ts';
 import { isKnown } from './known.ts';
 import type { HistoryEvent, NodeId } from './operation.ts';
 import type { Plan } from './plan.ts';
+import type { History } from './sequence.ts';
 import type { Span } from './spans.ts';
 import type { Ms } from './time.ts';
 import type { NodeObservation, TraceEvent, TraceItem } from './trace.ts';
@@ -27,6 +28,11 @@ export interface CheckContext {
   readonly traced: boolean;
   /** What the system declares about its trace: `traceContains` of the system. */
   readonly traceContains?: readonly string[];
+  /**
+   * The events that the session has received so far. In a long run they are on disk, so a checker can keep their positions and release
+   * the events. Absent if the caller does not keep them.
+   */
+  readonly recorded?: History;
   /** Called immediately with each finding that is certain; `finish` returns it again. */
   readonly found: (finding: Finding) => void;
 }
@@ -40,6 +46,11 @@ export interface CheckerSession {
   trace?(item: TraceItem): void;
   /** Gets what `readStatus` and `readLog` of the system return. Those of one node come in order. */
   status?(observation: NodeObservation): void;
+  /**
+   * A quick look for a violation in the events so far, for a checker that decides only at the end. It may miss one, but a finding that it
+   * returns is certain. `finish` is not bound to it: later events may explain the violation better.
+   */
+  checkEarly?(): Finding | undefined;
   finish(): CheckerResult;
 }
 

@@ -68,6 +68,7 @@ export type * from './scenario.ts';
 export * from './scenario-result.ts';
 export type * from './scenario-view.ts';
 export * from './script.ts';
+export { citedEvent, type GrowingSequence, type History, type Sequence } from './sequence.ts';
 export * from './services.ts';
 export * from './sometimes.ts';
 export * from './spans.ts';

@@ -47,6 +47,8 @@ export interface Plan {
   readonly hasControls?: true;
   /** The result of `shrink`. If it has a script, the load outlasts `safetyMs` until all of it is sent. Absent in plans of earlier releases. */
   readonly isShrunk?: true;
+  /** A run that passes removes its traces and `events.log` once its report is written. Absent: every run keeps them. */
+  readonly traces?: 'retain-on-failure';
   /** The findings that are no violation of this run. */
   readonly known?: readonly KnownFinding[];
   /** By name. `vacuity` is always checked in addition. */
@@ -319,6 +321,10 @@ export interface LimitsPlan {
   readonly maxUnreachedNodes?: number;
   readonly checkerBudgetMs: Ms;
   readonly checkerMemoryBytes: number;
+  /** The load ends when the harness uses this much memory. Default: when the machine's memory or Node's heap is nearly used up. */
+  readonly memoryBytes?: number;
+  /** The load ends when the run has recorded this much. Default: when the disk is nearly full. */
+  readonly diskBytes?: number;
   /** Event-loop lag of the harness above this limit is shaded in the report. */
   readonly harnessLagMs: Ms;
 }

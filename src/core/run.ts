@@ -110,8 +110,18 @@ export interface RunVerdict extends RunSummary {
   readonly code?: string;
   /** Absent unless a run on real processes was starved. */
   readonly starvation?: Starvation;
+  /** Absent unless the load was ended before its time. The final reads and checks still followed. */
+  readonly loadEnd?: LoadEnd;
+  /** The run has passed, so its traces and events were removed: see `traces` of the plan. */
+  readonly discarded?: true;
   /** The limits of the suite's gate that do not hold because of this run alone. */
   readonly missedLimits?: readonly GateResult[];
+}
+
+export interface LoadEnd {
+  /** The index of the event in the history after which it was decided. */
+  readonly event: number;
+  readonly reason: string;
 }
 
 /** How the machine kept a run from working. A part of the run has a clause if it was starved. */

@@ -19,7 +19,7 @@ import {
   type Finding,
   type FindingCause,
   faultKindOf,
-  type HistoryEvent,
+  type History,
   type Json,
   type Link,
   linksCutBy,
@@ -40,7 +40,7 @@ import { lossOf } from './power-cuts.ts';
 
 export interface RecordOfFaults {
   readonly plan: Plan;
-  readonly history: readonly HistoryEvent[];
+  readonly history: History;
   readonly faults: readonly FaultReport[];
 }
 

@@ -3,11 +3,12 @@
  * last answer that showed it and the first that missed it. Any other finding lies within the operations that it cites.
  */
 import {
+  citedEvent,
   defined,
   type FaultReport,
   type Finding,
   type FindingScenario,
-  type HistoryEvent,
+  type History,
   isClientEvent,
   isJsonObject,
   type Ms,
@@ -24,7 +25,7 @@ import { type MissedWrite, missedWriteOf } from './missed-write.ts';
 const SCENARIOS_NAMED_MAX = 3;
 
 interface DatedRecord {
-  readonly history: readonly HistoryEvent[];
+  readonly history: History;
   /** Undefined if no node is known to lead. */
   readonly leaderAt: (atMs: Ms) => NodeId | undefined;
   /** As in `StatusLog`. */
@@ -46,13 +47,13 @@ export function spanOf(finding: Finding, checker: string, record: DatedRecord): 
 }
 
 /** The time of the last trace event that the finding cites. The rule was not broken before it. */
-function mistakeMs({ trace = [] }: Finding, history: readonly HistoryEvent[]): Ms | undefined {
+function mistakeMs({ trace = [] }: Finding, history: History): Ms | undefined {
   const times = trace.flatMap(({ at }) => at ?? []);
   return times.length === 0 ? undefined : Math.max(...times) - monotonicStartOf(history);
 }
 
-function timeOf(index: unknown, history: readonly HistoryEvent[]): Ms | undefined {
-  const event = typeof index === 'number' ? history[index] : undefined;
+function timeOf(index: unknown, history: History): Ms | undefined {
+  const event = typeof index === 'number' ? citedEvent(history, index) : undefined;
   return event === undefined ? undefined : event.time / 1e6;
 }
 

@@ -1,5 +1,14 @@
 /** An acknowledged write and the first answer that misses it, whichever checker has found them. */
-import type { CitedOperationView, Finding, HistoryEvent, Json, Ms, NodeId, Span } from '../core/index.ts';
+import {
+  type CitedOperationView,
+  citedEvent,
+  type Finding,
+  type History,
+  type Json,
+  type Ms,
+  type NodeId,
+  type Span,
+} from '../core/index.ts';
 import { readAs } from './kinds/kind.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { operations } from './kinds/operations.ts';
@@ -27,7 +36,7 @@ export interface MissedWrite {
 }
 
 /** Undefined for other findings. */
-export function missedWriteOf(finding: Finding, history: readonly HistoryEvent[]): MissedWrite | undefined {
+export function missedWriteOf(finding: Finding, history: History): MissedWrite | undefined {
   return missedValueOf(finding) ?? missedElementOf(finding, history);
 }
 
@@ -55,11 +64,11 @@ function timedCall(call: Call | undefined): TimedCall | undefined {
   return { node: call.node, fromMs: call.fromNs / 1e6, toMs: call.toNs / 1e6 };
 }
 
-function missedElementOf(finding: Finding, history: readonly HistoryEvent[]): MissedWrite | undefined {
+function missedElementOf(finding: Finding, history: History): MissedWrite | undefined {
   const { operations: cited = [], lacks } = readAs(operations, finding) ?? {};
   const timed = (view: CitedOperationView | undefined): TimedCall | undefined => {
-    const from = history[view?.invoke ?? -1];
-    const to = history[view?.complete ?? -1];
+    const from = citedEvent(history, view?.invoke);
+    const to = citedEvent(history, view?.complete);
     return from && to && { node: view?.node, fromMs: from.time / 1e6, toMs: to.time / 1e6 };
   };
   const write = timed(cited.find(({ f, outcome }) => f !== 'read' && outcome === 'ok'));

@@ -5,12 +5,14 @@ import {
   type FindingState,
   firstIndex,
   formatCount,
+  type GrowingSequence,
   getOrInsert,
   type Ms,
   type NodeId,
   type NodeObservation,
   type NodeState,
   readable,
+  type Sequence,
   stateUnder,
 } from '../core/index.ts';
 
@@ -35,12 +37,18 @@ interface LackOfLeader {
 const LEADERLESS_MS_MIN: Ms = 3000;
 
 export class StatusLog {
-  readonly #byNode = new Map<NodeId, Status[]>();
+  readonly #byNode = new Map<NodeId, GrowingSequence<Status>>();
+  readonly #newSequence: () => GrowingSequence<Status>;
+
+  /** `newSequence` makes the store for the statuses of one node. */
+  constructor(newSequence: <Item>() => GrowingSequence<Item> = () => []) {
+    this.#newSequence = newSequence;
+  }
 
   /** The observations of one node must come in order. */
   add({ node, atMs, boot, polled, role, leads, epoch, progress }: NodeObservation): void {
     if (role === undefined && epoch === undefined && progress?.committed === undefined) return;
-    const statuses = getOrInsert(this.#byNode, node, () => []);
+    const statuses = getOrInsert(this.#byNode, node, this.#newSequence);
     const last = statuses.at(-1);
     const isPolled = polled !== undefined;
     // A trace shows every change, so a poll adds nothing to it.
@@ -71,10 +79,7 @@ export class StatusLog {
 
   /** When the first node that ended behind the others had reached its last commit index. Undefined if none ended behind. */
   fellBehindAtMs(): Ms | undefined {
-    const peaks = [...this.#byNode.values()].flatMap((statuses) => {
-      const reporting = statuses.filter(({ committed }) => committed !== undefined);
-      return reporting.length === 0 ? [] : reporting.reduce((peak, each) => ((each.committed ?? 0) > (peak.committed ?? 0) ? each : peak));
-    });
+    const peaks = [...this.#byNode.values()].flatMap((statuses) => firstWithHighestCommit(statuses) ?? []);
     const highest = Math.max(...peaks.map(({ committed = 0 }) => committed));
     const behind = peaks.filter(({ committed = 0 }) => committed < highest);
     return behind.length === 0 ? undefined : Math.min(...behind.map(({ atMs }) => atMs));
@@ -82,21 +87,36 @@ export class StatusLog {
 
   /** The time in which nodes have reported roles but none has led, up to `untilMs`. Undefined if it is short, or if none ever led. */
   withoutLeader(untilMs: Ms, faults: readonly FaultReport[]): LackOfLeader | undefined {
-    const byNode = [...this.#byNode].map(([node, all]) => ({ node, statuses: all.filter(({ atMs }) => atMs <= untilMs) }));
-    const endsOfLeadMs = byNode.flatMap(({ node, statuses }) => {
-      const last = statuses.findLastIndex(({ leads }) => leads);
-      if (last === -1) return [];
-      const stopMs = stopsOf(node, faults).find((each) => each > (statuses[last]?.atMs ?? 0));
-      return Math.min(statuses[last + 1]?.atMs ?? Infinity, stopMs ?? Infinity);
-    });
+    const endsOfLeadMs = [...this.#byNode].flatMap(([node, statuses]) => endOfLastLead(statuses, untilMs, stopsOf(node, faults)) ?? []);
+    if (endsOfLeadMs.length === 0) return undefined;
     const sinceMs = Math.max(...endsOfLeadMs);
-    const later = byNode.flatMap(({ statuses }) => statuses.filter(({ atMs, role }) => atMs >= sinceMs && role !== undefined));
+    const isLater = ({ atMs, role }: Status): boolean => atMs >= sinceMs && atMs <= untilMs && role !== undefined;
+    const later = [...this.#byNode.values()].flatMap((statuses) => statuses.filter(isLater));
     later.sort((a, b) => a.atMs - b.atMs);
     const durationMs = (later.at(-1)?.atMs ?? sinceMs) - sinceMs;
-    if (endsOfLeadMs.length === 0 || !(durationMs >= LEADERLESS_MS_MIN)) return undefined;
+    if (!(durationMs >= LEADERLESS_MS_MIN)) return undefined;
     const epochs = later.flatMap(({ epoch }) => epoch ?? []);
     return { durationMs, firstEpoch: epochs[0], lastEpoch: epochs.length === 0 ? undefined : epochs.reduce((a, b) => Math.max(a, b)) };
   }
+}
+
+function firstWithHighestCommit(statuses: Iterable<Status>): Status | undefined {
+  let peak: Status | undefined;
+  for (const status of statuses) if ((status.committed ?? -Infinity) > (peak?.committed ?? -Infinity)) peak = status;
+  return peak;
+}
+
+/** Infinite if the node still leads at `untilMs`, and undefined if it has not led until then. */
+function endOfLastLead(statuses: Iterable<Status>, untilMs: Ms, stopsMs: readonly Ms[]): Ms | undefined {
+  let ledAtMs = -Infinity;
+  let followedAtMs = Infinity;
+  for (const { atMs, leads } of statuses) {
+    if (atMs > untilMs) continue;
+    if (leads) ledAtMs = atMs;
+    followedAtMs = leads ? Infinity : Math.min(followedAtMs, atMs);
+  }
+  if (ledAtMs === -Infinity) return undefined;
+  return Math.min(followedAtMs, stopsMs.find((stopMs) => stopMs > ledAtMs) ?? Infinity);
 }
 
 function stopsOf(node: NodeId, faults: readonly FaultReport[]): Ms[] {
@@ -106,14 +126,14 @@ function stopsOf(node: NodeId, faults: readonly FaultReport[]): Ms[] {
 }
 
 /** A node may have been elected since its last poll, so the next poll is taken if it is nearer. */
-function statusNear(statuses: readonly Status[], atMs: Ms, stopsMs: readonly Ms[]): Status | undefined {
-  const next = firstIndex(statuses.length, (i) => (statuses[i]?.atMs ?? 0) > atMs);
+function statusNear(statuses: Sequence<Status>, atMs: Ms, stopsMs: readonly Ms[]): Status | undefined {
+  const next = firstIndex(statuses.length, (i) => (statuses.at(i)?.atMs ?? 0) > atMs);
   const ofSameProcess = (status: Status | undefined): Status | undefined => {
     const isStopped = stopsMs.some((stopMs) => stopMs < atMs !== stopMs < (status?.atMs ?? 0));
     return isStopped ? undefined : status;
   };
-  const before = ofSameProcess(statuses[next - 1]);
-  const after = ofSameProcess(statuses[next]);
+  const before = next === 0 ? undefined : ofSameProcess(statuses.at(next - 1));
+  const after = ofSameProcess(statuses.at(next));
   if (before === undefined || !before.isPolled || before.leads || after === undefined) return before;
   return after.atMs - atMs < atMs - before.atMs ? after : before;
 }

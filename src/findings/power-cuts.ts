@@ -7,7 +7,7 @@ import {
   brief,
   type FaultReport,
   type Finding,
-  type HistoryEvent,
+  type History,
   isClientEvent,
   isJsonObject,
   type Json,
@@ -27,7 +27,7 @@ const losses: readonly (string | undefined)[] = ['lost write', 'lost commit', 's
 const FIX = 'If each write is already synced, give each record a checksum, and let recovery truncate the file after the last valid one.';
 
 /** Adds to the advice for a lost write where power cuts had left zeros. Other findings stay as they are. */
-export function withAdviceOnZeros(finding: Finding, plan: Plan, history: readonly HistoryEvent[], faults: readonly FaultReport[]): Finding {
+export function withAdviceOnZeros(finding: Finding, plan: Plan, history: History, faults: readonly FaultReport[]): Finding {
   const usual = losses.includes(nameOfAnomaly(finding)) ? adviceFor(finding) : undefined;
   // The finding of a run that is checked again may have this advice already.
   if (usual === undefined || usual.fix.endsWith(FIX)) return finding;
@@ -44,7 +44,7 @@ export function withAdviceOnZeros(finding: Finding, plan: Plan, history: readonl
 }
 
 /** Only on the nodes of the finding's operations and on their stores, and before its last answer. The cuts nearest to its start come first. */
-function placesOfZeros({ events }: Finding, plan: Plan, history: readonly HistoryEvent[], cuts: readonly FaultReport[]): string[] {
+function placesOfZeros({ events }: Finding, plan: Plan, history: History, cuts: readonly FaultReport[]): string[] {
   const indexes = new Set(events);
   const cited = history.filter(({ index }) => indexes.has(index)).filter(isClientEvent);
   const nodes = new Set(cited.flatMap(({ node }) => (node === undefined ? [] : [...withAllNeeded(plan.system, node)])));

@@ -58,6 +58,7 @@ import { printWarning } from './phases/print-warning.ts';
 import { drivePhases, type PhaseProgress, type RunPhases, type RunPhasesOptions } from './phases/run-phases.ts';
 import { RunSystem } from './phases/run-system.ts';
 import { declarationsOf } from './record/declarations.ts';
+import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
 import type { AskGate } from './record/verdict.ts';
 
@@ -83,6 +84,8 @@ export interface LocalRunOptions {
   /** A command that tests the same system in the same way if `--scenario` is added. Default: one that runs the stored plan. */
   readonly scenarioBase?: string | undefined;
   readonly stopOnViolation: boolean;
+  /** The suite expects a certain finding, which may come after others. So a finding of the early checks does not end the load. */
+  readonly expectsViolation?: boolean | undefined;
   /** Leaves the link `latest` where it is. */
   readonly keepsLatest?: boolean;
   /** Environment variables for every node's process. Their values appear in nothing that the run leaves. */
@@ -147,7 +150,9 @@ class LocalRun {
   #cpu: CpuUse | undefined;
   readonly #stalls: Span[] = [];
   readonly #cpuWaits: Span[] = [];
+  /** Without that of the early checks, which must not change the course of the run. */
   #findings = 0;
+  #hasShownFinding = false;
   /** A connection between services that passes no proxy. */
   #bypass: Link | undefined;
   #nextLookMs = 0;
@@ -184,7 +189,7 @@ class LocalRun {
   }
 
   run(): Promise<RunVerdict> {
-    return this.#runToVerdict().finally(() => this.#calls?.close());
+    return this.#runToVerdict().finally(() => this.#record.close());
   }
 
   async #runToVerdict(): Promise<RunVerdict> {
@@ -264,9 +269,15 @@ class LocalRun {
     const record = this.#record;
     const faultCheck = new FaultCheck(cluster, plan.load.concurrency, (error) => this.#phases?.fail(error));
     this.#faultCheck = faultCheck;
+    const loadWatch = record.watchLoad({
+      found: this.#options.found && ((checker, finding) => this.#show(checker, finding)),
+      endsOnViolation: this.#options.stopOnViolation && this.#options.expectsViolation !== true,
+      endLoad: (end) => this.#phases?.endLoad(end),
+    });
     const recorder = new Recorder(cluster.clock, [
       (event) => faultCheck.event(event),
       (event) => record.event(event),
+      (event) => loadWatch.event(event),
       (event) => recorded?.(event),
       (event) => this.#measureLoad(event),
       (event) => this.#local && this.#findBypass(this.#local, event),
@@ -303,7 +314,7 @@ class LocalRun {
       this.#phases = phases;
       this.#system.endsWith(phases);
       control?.({
-        progress: () => ({ ...phases.progress(), ...recorder.tally, findings: this.#findings }),
+        progress: () => ({ ...phases.progress(), ...recorder.tally, findings: this.#findings || Number(this.#hasShownFinding) }),
         interrupt: (why) => phases.interrupt(why),
       });
     };
@@ -366,12 +377,22 @@ class LocalRun {
   }
 
   #found(checker: string, finding: Finding): void {
-    if (this.#exhaustion.isExhausted || this.#faultCheck?.failure !== undefined) return;
     // Whether the run was starved is known only at its end.
-    if (isLivenessFinding(checker, finding)) return;
+    if (this.#isInDoubt() || isLivenessFinding(checker, finding)) return;
     this.#findings += 1;
+    this.#show(checker, finding);
+    if (this.#options.stopOnViolation) this.#phases?.interrupt(stoppedOnViolation);
+  }
+
+  #show(checker: string, finding: Finding): void {
+    if (this.#isInDoubt()) return;
+    this.#hasShownFinding = true;
     this.#options.found?.(checker, this.#secrets.maskValue(finding, findingShape));
-    if (this.#options.stopOnViolation) this.#phases?.interrupt('a violation was found, and --stop-on-violation was given');
+  }
+
+  /** Whether a finding may now be the harness's fault. */
+  #isInDoubt(): boolean {
+    return this.#exhaustion.isExhausted || this.#faultCheck?.failure !== undefined;
   }
 
   async #openCluster(): Promise<RealCluster> {

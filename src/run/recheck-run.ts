@@ -1,4 +1,5 @@
 import { statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
 import {
   badInput,
@@ -10,6 +11,7 @@ import {
   type FaultReport,
   type FaultState,
   type Finding,
+  type History,
   type HistoryEvent,
   isJsonObject,
   type JsonObject,
@@ -41,6 +43,7 @@ import {
   transactionNames,
   workloadNamed,
 } from './plan/systems.ts';
+import { inOrderOfTime } from './record/merged-traces.ts';
 import { scenarioBaseOf } from './record/next-steps.ts';
 import { RunRecord } from './record/run-record.ts';
 import { buildVerdict } from './record/verdict.ts';
@@ -77,12 +80,35 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     Object.values(doubts).some((doubt) => doubt === earlier?.results[name]?.reason) || (system === undefined && needsModule(name, plan));
   const limits = options.budgetMs === undefined ? plan.limits : { ...plan.limits, checkerBudgetMs: options.budgetMs };
   const anew = names.filter((name) => !isKept(name));
-  const record = readRecord({ ...plan, limits }, reader, anew, system);
+  const record = openRecord({ ...plan, limits }, anew, system);
+  try {
+    feedRecord(record, reader);
+    const lacksTrace = (name: string): boolean => earlier?.discarded === true && record.checkersOfTraces.includes(name);
+    return judgeRecord({ reader, plan, earlier, record, names, system, isKept: (name) => isKept(name) || lacksTrace(name) });
+  } finally {
+    record.close();
+  }
+}
+
+interface Recheck {
+  readonly reader: RunReader;
+  readonly plan: Plan;
+  readonly earlier: RunVerdict | undefined;
+  readonly record: RunRecord;
+  /** Of the checkers. */
+  readonly names: readonly string[];
+  readonly system: ResolvedSystem | undefined;
+  /** Whether a checker cannot run again, so that its result from the run counts. */
+  readonly isKept: (name: string) => boolean;
+}
+
+function judgeRecord({ reader, plan, earlier, record, names, system, isKept }: Recheck): RunVerdict {
   const checked = record.checkerResults();
   for (const warning of reader.warnings) process.stderr.write(`faultline: ${warning}\n`);
   const kept = (name: string): Record<string, CheckerResult> => {
     const result = earlier?.results[name];
-    return { [name]: result ?? { verdict: 'unknown', reason: notEnded, findings: [] } };
+    const reason = earlier?.discarded === true ? tracesDiscarded : notEnded;
+    return { [name]: result ?? { verdict: 'unknown', reason, findings: [] } };
   };
   const results = Object.assign({}, ...names.map((name) => (isKept(name) ? kept(name) : { [name]: checked[name] })));
   const brokenOff = earlier === undefined ? readBrokenOff(reader.dir, plan, record.history) : undefined;
@@ -99,6 +125,8 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
   // An attached run that cannot see its processes has no such check.
   const isBlind = earlier !== undefined && earlier.results['crashes'] === undefined && !worldNamed(plan.world).startsNodes;
   const crashes = isBlind ? {} : kept('crashes');
+  const ofTraces = earlier?.discarded === true ? record.checkersOfTraces.filter((name) => name in earlier.results) : [];
+  const keptRemarks = ofTraces.length === 0 ? [] : [`${ofTraces.join(', ')} did not run again: ${tracesDiscarded}`];
   return buildVerdict({
     plan,
     dir: reader.dir,
@@ -114,8 +142,8 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     statuses: record.statuses,
     reproduce: earlier?.reproduce ?? `npx faultline run ${quote(fromHere(join(reader.dir, 'plan.json')))}`,
     scenarioBase: scenarioBaseOf(earlier?.nextSteps),
-    remarks: [...(earlier?.note === undefined ? [] : [earlier.note]), ...reader.warnings],
-    ...(earlier === undefined ? { interrupted: notEnded } : {}),
+    remarks: [...(earlier?.note === undefined ? [] : [earlier.note]), ...reader.warnings, ...keptRemarks],
+    ...(earlier === undefined ? { interrupted: notEnded } : { loadEnd: earlier.loadEnd }),
     // What happened does not change when the run is checked again.
     ...defined({ digest: earlier?.digest, systemVersion: earlier?.systemVersion, images: earlier?.images, sometimes: earlier?.sometimes }),
     ...(earlier?.outcome === 'broken'
@@ -167,18 +195,21 @@ function fromHere(path: string): string {
   return short.startsWith('..') ? path : short;
 }
 
-/** Passes a run's stored events and traces to these checkers. */
-function readRecord(plan: Plan, reader: RunReader, names: readonly string[], system: ResolvedSystem | undefined): RunRecord {
+function openRecord(plan: Plan, names: readonly string[], system: ResolvedSystem | undefined): RunRecord {
   const workload = system === undefined ? recordedWorkload(plan) : guardedWorkload(plan, system);
   const checkers = chooseCheckers(names, system ?? (plan.system.from === undefined ? builtInSystems.get(plan.system.name) : undefined));
   const traced = tracedOf(plan);
   if (workload === undefined) throw badInput('unknown-workload', `the plan's workload "${plan.workload.name}" is not known here`);
   if (traced === undefined) throw badInput('unknown-system', `the plan's system "${plan.system.name}" is not known here`);
-  const record = new RunRecord({ plan, workload, traced, checkers });
+  // The run's folder may be read-only.
+  return new RunRecord({ plan, workload, traced, checkers, spillDir: tmpdir() });
+}
+
+/** Passes a run's stored events and traces to the checkers. */
+function feedRecord(record: RunRecord, reader: RunReader): void {
   for (const event of reader.history()) record.event(event);
-  for (const item of worldNamed(plan.world).oneClock ? inOrderOfTime(reader.trace()) : reader.trace()) record.trace(item);
+  for (const item of worldNamed(reader.plan.world).oneClock ? inOrderOfTime(reader) : reader.trace()) record.trace(item);
   for (const observation of reader.observations() ?? []) record.observation(observation);
-  return record;
 }
 
 /** An error in a user's workload ends the check, with the name of the module and of its function. */
@@ -188,18 +219,6 @@ function guardedWorkload({ workload, system: { from } }: Plan, system: ResolvedS
   return guardWorkload(named, from, (error) => {
     throw error;
   });
-}
-
-/** The events of all nodes as they came during a simulated run. Its checkers may compare the times of different nodes. */
-function inOrderOfTime(trace: Iterable<TraceItem>): TraceItem[] {
-  let atMs = 0;
-  const timed = Array.from(trace, (item) => {
-    if (item.kind === 'event') atMs = item.event.at;
-    // Any other gap is as late as the event before it.
-    else if (item.boot === 1 && item.afterSeq === 0) atMs = 0;
-    return { atMs, item };
-  });
-  return timed.sort((a, b) => a.atMs - b.atMs).map(({ item }) => item);
 }
 
 /**
@@ -233,6 +252,8 @@ export function watchRun(
 /** The reason for missing results of a run without a verdict: its process was ended. */
 const notEnded = 'the run did not come to its end';
 
+const tracesDiscarded = 'the run has passed, so its traces were removed (traces: retain-on-failure)';
+
 interface BrokenOff {
   readonly startedAt: Date;
   readonly durationMs: number;
@@ -241,7 +262,7 @@ interface BrokenOff {
 }
 
 /** Reads from the folder of an interrupted run when it began, how far it came, and what happened to its faults until then. */
-export function readBrokenOff(dir: string, plan: Plan, history: readonly HistoryEvent[]): BrokenOff {
+export function readBrokenOff(dir: string, plan: Plan, history: History): BrokenOff {
   return {
     startedAt: parseRunName(basename(dir))?.startedAt ?? statSync(join(dir, runFiles.plan)).mtime,
     durationMs: Math.round((history.at(-1)?.time ?? 0) / 1e6),
@@ -251,7 +272,7 @@ export function readBrokenOff(dir: string, plan: Plan, history: readonly History
 }
 
 /** The faults of the schedule, in its order, followed by those that the run had added, and those of the core phase. */
-function faultsSoFar(plan: Plan, history: readonly HistoryEvent[]): FaultReport[] {
+function faultsSoFar(plan: Plan, history: History): FaultReport[] {
   const begins = eventsById(history, 'fault-begin');
   const ends = eventsById(history, 'fault-end');
   const scheduled = plan.faults.map(({ id, kind }) => reportOf(id, kind, begins.get(id), ends.get(id)));
@@ -270,7 +291,7 @@ interface FaultEvent {
   readonly value: JsonObject;
 }
 
-function eventsById(history: readonly HistoryEvent[], name: 'fault-begin' | 'fault-end'): Map<string, FaultEvent> {
+function eventsById(history: History, name: 'fault-begin' | 'fault-end'): Map<string, FaultEvent> {
   const events = new Map<string, FaultEvent>();
   for (const { f, time, value } of history)
     if (f === name && isJsonObject(value) && typeof value['id'] === 'string') events.set(value['id'], { atMs: time / 1e6, value });

@@ -1,12 +1,14 @@
 import { performance } from 'node:perf_hooks';
-import { createSimulatedCluster, type SimulatedCluster } from '../cluster/simulated/index.ts';
+import { createSimulatedCluster, type SimulatedCluster, withRealWorld } from '../cluster/simulated/index.ts';
 import type { ModuleProcess } from '../cluster/simulated/programs/index.ts';
 import {
   defined,
+  type Finding,
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
   isTraced,
+  type LoadEnd,
   type Ms,
   type NodeId,
   type NodeObservation,
@@ -16,8 +18,8 @@ import {
   type TraceItem,
 } from '../core/index.ts';
 import { DecisionLog } from '../nemesis/index.ts';
-import { Secrets } from '../secrets/index.ts';
-import { createRun, type RunWriter } from '../store/index.ts';
+import { findingShape, Secrets } from '../secrets/index.ts';
+import { createRun, openRun, type RunWriter } from '../store/index.ts';
 import { mapServices } from '../system/resolve.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
 import { Recorder } from './clients/recorder.ts';
@@ -29,6 +31,7 @@ import type { Expansion } from './plan/expand.ts';
 import { programSimulator, providedModules } from './plan/programs.ts';
 import { servicesInSimulation } from './plan/systems.ts';
 import { declarationsOf } from './record/declarations.ts';
+import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
 import type { AskGate } from './record/verdict.ts';
 
@@ -56,6 +59,12 @@ export interface SimulatedRunOptions {
   readonly warn?: (message: string) => void;
   /** Ends the run in good order at the first certain finding. */
   readonly stopOnViolation?: boolean;
+  /** Also checks the operations while the load runs, and ends it at the first certain finding. The final reads still follow. */
+  readonly endsLoadOnViolation?: boolean | undefined;
+  /** Receives certain findings while the run goes on. */
+  readonly found?: ((checker: string, finding: Finding) => void) | undefined;
+  /** That of a recorded run, to repeat it. */
+  readonly loadEnd?: LoadEnd | undefined;
 }
 
 export interface SimulatedRun {
@@ -63,6 +72,7 @@ export interface SimulatedRun {
   readonly verdict: RunVerdict;
   /** With the faults that the run has added. */
   readonly plan: Plan;
+  /** That of a long run with a folder is read from there at its first use. */
   readonly history: readonly HistoryEvent[];
   /** Events of the simulated world: deliveries, timers, disk calls. */
   readonly eventCount: number;
@@ -129,7 +139,7 @@ class Simulation {
       ...defined({ secrets: this.#secrets }),
       workload: this.#system.workload,
       ...{ plan, checkers, writer, traced: isTraced(system), system: this.#system.system },
-      found: () => this.#found(),
+      found: (checker, finding) => this.#found(checker, finding),
       writeFailed: (error) => this.#phases?.fail(error),
     });
   }
@@ -138,7 +148,7 @@ class Simulation {
     try {
       return this.#runToVerdict();
     } finally {
-      this.#calls?.close();
+      this.#record.close();
     }
   }
 
@@ -177,10 +187,15 @@ class Simulation {
       scenarioBase,
       askGate,
     });
+    const plan = this.#decisions.toPlan();
+    let history = this.#record.historyInMemory();
     return {
       verdict,
-      plan: this.#decisions.toPlan(),
-      history: this.#record.history,
+      plan,
+      get history(): readonly HistoryEvent[] {
+        history ??= writer === undefined ? [] : [...openRun(writer.dir, () => plan).history()];
+        return history;
+      },
       eventCount: cluster.eventCount(),
       virtualMs: cluster.nowUs() / 1000,
     };
@@ -200,9 +215,15 @@ class Simulation {
         onTrace?.(item);
       },
     });
+    const loadWatch = record.watchLoad({
+      found: this.#options.found && ((checker, finding) => this.#show(checker, finding)),
+      endsOnViolation: this.#options.endsLoadOnViolation,
+      endLoad: (end) => this.#phases?.endLoad(end),
+      inRealWorld: withRealWorld,
+    });
     const options: RunPhasesOptions = {
       ...{ plan: this.#plan, cluster, system, workload, monotonicStartMs: 0 },
-      recorder: new Recorder(cluster.clock, [(event) => this.#event(cluster, event)]),
+      recorder: new Recorder(cluster.clock, [(event) => this.#event(cluster, event), (event) => loadWatch.event(event)]),
       observed: (observation) => {
         record.observation(observation);
         onObservation?.(observation);
@@ -233,6 +254,10 @@ class Simulation {
   #event(cluster: SimulatedCluster, event: HistoryEvent): void {
     cluster.journal.record(cluster.nowUs(), 'history', '', event.index, textOf(event));
     this.#record.event(event);
+    const { loadEnd, endsLoadOnViolation } = this.#options;
+    if (event.index === loadEnd?.event) this.#phases?.endLoad(loadEnd);
+    // A finding in a trace comes between two events. The load ends at the next one, which a replay can find again.
+    if (endsLoadOnViolation === true && this.#findingCount > 0) this.#phases?.endLoad({ event: event.index, reason: stoppedOnViolation });
   }
 
   #log(node: NodeId, atMs: Ms, line: string): void {
@@ -241,8 +266,13 @@ class Simulation {
     this.#record.logs.logLine(node, this.#secrets?.maskLine(line) ?? line, atMs);
   }
 
-  #found(): void {
+  #show(checker: string, finding: Finding): void {
+    withRealWorld(() => this.#options.found?.(checker, this.#secrets?.maskValue(finding, findingShape) ?? finding));
+  }
+
+  #found(checker: string, finding: Finding): void {
     this.#findingCount += 1;
+    this.#show(checker, finding);
     if (this.#options.stopOnViolation === true) this.#phases?.interrupt('a violation was found');
   }
 }

@@ -467,6 +467,8 @@ export const verdictShape: Shape = {
   figures,
   sometimes: 'data',
   starvation: { loadEndMs: 'own', duringLoad: 'data', afterLoad: 'data' },
+  loadEnd: { event: 'own', reason: 'own' },
+  discarded: 'own',
   missedLimits: limit,
   expected: 'own',
   expectsOther: 'own',

@@ -159,6 +159,8 @@ export interface RunWriter {
   calls(stories: CallStories): void;
   logTimes(times: Iterable<LogTime>): void;
   report(html: string): void;
+  /** Removes the traces and `events.log`. */
+  discardTraces(): void;
   /** Ends the run. A second call does nothing. */
   close(): void;
 }
@@ -201,6 +203,10 @@ function openRunWriter(dir: string, runId: string): RunWriter {
       file.flush();
     },
     report: (html) => replace(join(dir, runFiles.report), html),
+    discardTraces() {
+      for (const name of [runFiles.trace, runFiles.events])
+        orUnwritable(dir, () => rmSync(join(dir, name), { recursive: true, force: true }));
+    },
     close() {
       history.close();
       notes.close();

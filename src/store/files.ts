@@ -26,8 +26,8 @@ export const runFiles = {
 export const latestLink = 'latest';
 
 /** Writes the whole text: a single `writeSync` may write less, on a disk that fills up. */
-export function writeAll(fd: number, text: string): void {
-  const bytes = Buffer.from(text);
+export function writeAll(fd: number, text: string | Uint8Array): void {
+  const bytes = typeof text === 'string' ? Buffer.from(text) : text;
   let written = 0;
   while (written < bytes.length) written += writeSync(fd, bytes, written);
 }

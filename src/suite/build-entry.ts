@@ -88,6 +88,7 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
     phases: buildPhases(expanded, problems),
     nemesis: buildNemesis(entry.nemesis, pathOf('nemesis'), system, known, problems),
     ...defined({ checkers: entry.checkers, consistency: entry.consistency }),
+    ...(entry.traces === 'retain-on-failure' && { traces: entry.traces }),
     limits: buildLimits(entry.limits ?? {}, pathOf('limits'), problems),
     ...converted('seeds', entry.seeds, (seeds) => {
       const read = readSeeds(seeds);
@@ -227,6 +228,8 @@ function buildLimits(limits: FileLimits, path: Path, problems: Problem[]): Suite
     ...defined({ minOk: limits.minOk, maxUnreachedNodes: limits.maxUnreachedNodes }),
     ...converted('checkerBudgetMs', limits.checkerBudget, (value) => toMs(value, [...path, 'checkerBudget'], problems)),
     ...converted('checkerMemoryBytes', limits.checkerMemoryMiB, (value) => value * BYTES_PER_MIB),
+    ...converted('memoryBytes', limits.memoryMiB, (value) => value * BYTES_PER_MIB),
+    ...converted('diskBytes', limits.diskMiB, (value) => value * BYTES_PER_MIB),
     ...converted('harnessLagMs', limits.harnessLag, (value) => toMs(value, [...path, 'harnessLag'], problems)),
   };
 }

@@ -308,6 +308,7 @@ const plan = z.strictObject({
   hasControls: z.exactOptional(z.literal(true)),
   isShrunk: z.exactOptional(z.literal(true)),
   hasGoals: z.exactOptional(z.literal(true)),
+  traces: z.exactOptional(z.literal('retain-on-failure')),
   known: z.exactOptional(knownSchema),
   checkers: z.array(name),
   limits: z.strictObject({
@@ -317,6 +318,8 @@ const plan = z.strictObject({
     maxUnreachedNodes: z.exactOptional(z.int().min(0)),
     checkerBudgetMs: ms,
     checkerMemoryBytes: z.number().min(0),
+    memoryBytes: z.exactOptional(z.number().min(1)),
+    diskBytes: z.exactOptional(z.number().min(1)),
     harnessLagMs: ms,
   }),
   core: z.exactOptional(coreSchema),

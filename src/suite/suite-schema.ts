@@ -108,6 +108,9 @@ const knobs = {
   stopTimeout: duration('How long a node may take to stop gracefully before it is killed'),
   nemesis: nemesisSchema([]),
   checkers: z.array(name).min(1).describe('Checkers, instead of those of the workload and the system'),
+  traces: z
+    .enum(['on', 'retain-on-failure'])
+    .describe('With retain-on-failure, a run that passes removes its traces and events.log, its largest files; default: on'),
   limits: z
     .strictObject({
       minOk: z.exactOptional(
@@ -123,6 +126,12 @@ const knobs = {
       ),
       checkerMemoryMiB: z.exactOptional(
         z.int().min(1).describe('Memory limit for these checks, and for some checkers of traces, such as raft-safety'),
+      ),
+      memoryMiB: z.exactOptional(
+        z.int().min(1).describe('The load ends early when Faultline uses this much memory; default: when the memory is nearly used up'),
+      ),
+      diskMiB: z.exactOptional(
+        z.int().min(1).describe('The load ends early when the run has recorded this much; default: when the disk is nearly full'),
       ),
       harnessLag: z.exactOptional(duration('A longer delay of the harness itself is shown in the report')),
     })

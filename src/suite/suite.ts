@@ -50,6 +50,7 @@ export interface SuiteEntry {
   readonly load: Partial<LoadPlan>;
   readonly phases: Partial<PhasesPlan>;
   readonly nemesis: SuiteNemesis;
+  readonly traces?: 'retain-on-failure';
   /** Default: the checkers of the workload and the system. */
   readonly checkers?: readonly string[];
   readonly limits: Partial<LimitsPlan>;
@@ -229,6 +230,7 @@ export interface FileKnobs {
   readonly finalReads?: Duration;
   readonly stopTimeout?: Duration;
   readonly nemesis?: 'none' | FileNemesis;
+  readonly traces?: 'on' | 'retain-on-failure';
   readonly checkers?: readonly string[];
   readonly limits?: FileLimits;
 }
@@ -249,6 +251,8 @@ export interface FileLimits {
   readonly maxUnreachedNodes?: number;
   readonly checkerBudget?: Duration;
   readonly checkerMemoryMiB?: number;
+  readonly memoryMiB?: number;
+  readonly diskMiB?: number;
   readonly harnessLag?: Duration;
 }
 

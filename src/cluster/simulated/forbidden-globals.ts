@@ -5,6 +5,7 @@ const names = ['Date', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrot
 const processMethods = ['hrtime', 'nextTick'] as const;
 
 let depth = 0;
+let isAllowed = false;
 let touched: FaultlineError | undefined;
 
 /**
@@ -28,6 +29,17 @@ export function withoutRealWorld<Result>(simulation: () => Result): Result {
   }
 }
 
+/** Lifts the block for work of the harness whose result the simulation does not depend on, or that a replay gets from the record. */
+export function withRealWorld<Result>(act: () => Result): Result {
+  const wasAllowed = isAllowed;
+  isAllowed = true;
+  try {
+    return act();
+  } finally {
+    isAllowed = wasAllowed;
+  }
+}
+
 function close(): (() => void)[] {
   return [
     ...names.map((name) => block(globalThis, name, name)),
@@ -38,7 +50,8 @@ function close(): (() => void)[] {
 
 function block(owner: object, key: string, name: string): () => void {
   const before = Object.getOwnPropertyDescriptor(owner, key);
-  Object.defineProperty(owner, key, { configurable: true, get: () => refuse(name), set: () => refuse(name) });
+  const real = (): unknown => (before?.get === undefined ? before?.value : before.get.call(owner));
+  Object.defineProperty(owner, key, { configurable: true, get: () => (isAllowed ? real() : refuse(name)), set: () => refuse(name) });
   return () => {
     if (before === undefined) Reflect.deleteProperty(owner, key);
     else Object.defineProperty(owner, key, before);
@@ -48,7 +61,7 @@ function block(owner: object, key: string, name: string): () => void {
 /** Assigns a function: an accessor would turn `Math` into a hash table, after which V8 no longer inlines `Math.imul` or `Math.floor`. */
 function blockRandom(): () => void {
   const { random } = Math;
-  Math.random = () => refuse('Math.random');
+  Math.random = () => (isAllowed ? random() : refuse('Math.random'));
   return () => {
     Math.random = random;
   };

@@ -3,5 +3,6 @@
  * (time, sequence). The seed determines every choice, and a digest covers all events in order. The same plan gives the same run.
  */
 
+export { withRealWorld } from './forbidden-globals.ts';
 export { createSimulatedCluster } from './simulated-cluster.ts';
 export type { SimulatedCluster } from './virtual-cluster.ts';

@@ -1,5 +1,14 @@
 /** The calls of an application that findings cite, read from its history. */
-import { type CheckerResult, type HistoryEvent, isClientEvent, isJsonObject, type Ms, type ThreadId } from '../../core/index.ts';
+import {
+  type CheckerResult,
+  citedEvent,
+  type History,
+  type HistoryEvent,
+  isClientEvent,
+  isJsonObject,
+  type Ms,
+  type ThreadId,
+} from '../../core/index.ts';
 import { findingsInOrder } from '../../findings/index.ts';
 import { CallIds } from './call-ids.ts';
 
@@ -16,15 +25,11 @@ export interface CitedCall {
 }
 
 /** Those of the leading finding come first. Each event of the history is at its `index`. */
-export function citedCalls(
-  results: Readonly<Record<string, CheckerResult>>,
-  history: readonly HistoryEvent[],
-  concurrency: number,
-): CitedCall[] {
-  const isCall = (index: number): boolean => idOf(history[index]) !== undefined;
+export function citedCalls(results: Readonly<Record<string, CheckerResult>>, history: History, concurrency: number): CitedCall[] {
+  const isCall = (index: number): boolean => idOf(citedEvent(history, index)) !== undefined;
   const indexes = findingsInOrder(results).flatMap(({ finding }) => (finding.events ?? []).filter(isCall).slice(0, CALLS_PER_FINDING));
   return [...new Set(indexes)].flatMap((invoke) => {
-    const invocation = history[invoke];
+    const invocation = citedEvent(history, invoke);
     const id = idOf(invocation);
     if (id === undefined || invocation === undefined || !isClientEvent(invocation)) return [];
     const completion = history.find(({ index, process }) => index > invoke && process === invocation.process);
@@ -33,7 +38,7 @@ export function citedCalls(
   });
 }
 
-export function idsOfCalls(history: readonly HistoryEvent[]): CallIds {
+export function idsOfCalls(history: History): CallIds {
   const ids = new CallIds();
   for (const event of history) {
     const id = idOf(event);

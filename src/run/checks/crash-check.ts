@@ -12,6 +12,7 @@ import {
   type FaultKind,
   type FaultReport,
   type Finding,
+  type History,
   type HistoryEvent,
   isBackgroundLatency,
   isJsonObject,
@@ -55,7 +56,7 @@ export interface Crash extends NodeDeath {
 export function checkCrashes(
   deaths: readonly Crash[],
   faults: readonly FaultReport[],
-  history: readonly HistoryEvent[],
+  history: History,
   logged: readonly Finding[] = [],
   plan?: Plan,
 ): CheckerResult {
@@ -115,7 +116,7 @@ function isComplaint(line: string): boolean {
   return /\b(?:error|fatal|can't|cannot|unsupported|incompatible)\b/i.test(line) && !/\bwarn/i.test(line);
 }
 
-function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): HistoryEvent | undefined {
+function eventOf({ node, boot }: NodeDeath, history: History): HistoryEvent | undefined {
   return history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
 }
 

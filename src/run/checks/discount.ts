@@ -1,5 +1,5 @@
 /** Once the harness has failed in a way that harms the nodes, later findings prove nothing against the system. Earlier ones still count. */
-import type { CheckerResult, Finding, HistoryEvent, Ms } from '../../core/index.ts';
+import { type CheckerResult, citedEvent, type Finding, type History, type Ms } from '../../core/index.ts';
 import type { RunPhasesResult } from '../phases/phases-result.ts';
 
 /** The reasons of a checker whose findings do not count. */
@@ -30,11 +30,11 @@ interface Doubt {
 }
 
 /** The run, broken by the error, with only the findings whose evidence was complete before it. */
-export function discount({ outcome, results }: CheckedRun, history: readonly HistoryEvent[], doubt: Doubt): CheckedRun {
+export function discount({ outcome, results }: CheckedRun, history: History, doubt: Doubt): CheckedRun {
   const { error, reason, fromMs, crashCount, monotonicStartMs } = doubt;
   const isEarly = ({ events = [], trace = [] }: Finding): boolean => {
     const timesMs = [
-      ...events.map((index) => (history[index]?.time ?? Number.POSITIVE_INFINITY) / 1e6),
+      ...events.map((index) => (citedEvent(history, index)?.time ?? Number.POSITIVE_INFINITY) / 1e6),
       ...trace.map(({ at = Number.POSITIVE_INFINITY }) => at - monotonicStartMs),
     ];
     return timesMs.length > 0 && timesMs.every((atMs) => atMs < fromMs);

@@ -21,7 +21,7 @@ import {
   describeExit,
   explainLog,
   FaultlineError,
-  type HistoryEvent,
+  type History,
   type Ms,
   messageOf,
   orUndefined,
@@ -94,7 +94,7 @@ export class ExhaustionWatch {
   }
 
   /** To be called once the cluster is closed. Returns the run unchanged if nothing was exhausted. */
-  judge({ outcome, results }: CheckedRun, history: readonly HistoryEvent[]): CheckedRun {
+  judge({ outcome, results }: CheckedRun, history: History): CheckedRun {
     const { broken } = outcome;
     const failedNode = broken instanceof FaultlineError ? broken.failedNode : undefined;
     if (failedNode !== undefined) this.#note(this.#findIn(failedNode.node, [failedNode.what, ...failedNode.lastLines]));

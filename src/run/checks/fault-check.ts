@@ -9,6 +9,7 @@ import {
   FaultlineError,
   type FaultReport,
   faultKindOf,
+  type History,
   type HistoryEvent,
   isJsonObject,
   type Ms,
@@ -78,7 +79,7 @@ export class FaultCheck {
   }
 
   /** Returns the run unchanged if no fault has failed. */
-  judge(run: CheckedRun, history: readonly HistoryEvent[]): CheckedRun {
+  judge(run: CheckedRun, history: History): CheckedRun {
     if (this.#failed === undefined) return run;
     const { error, node, atMs, what } = this.#failed;
     const isFailed = ({ kind, target, beganAtMs = Number.POSITIVE_INFINITY, endedAtMs = atMs }: FaultReport): boolean =>

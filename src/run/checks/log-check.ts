@@ -14,7 +14,7 @@ import {
   type Finding,
   faultKindOf,
   getOrInsert,
-  type HistoryEvent,
+  type History,
   isJsonObject,
   type Ms,
   type NodeId,
@@ -48,7 +48,7 @@ interface Message {
 interface LoggedRun {
   readonly hasSeveralServices?: boolean;
   readonly faults: readonly FaultReport[];
-  readonly history: readonly HistoryEvent[];
+  readonly history: History;
   /** The nodes whose last lines are reported anyway. */
   readonly failed: readonly { readonly node: NodeId; readonly lastLines: readonly string[] }[];
   /** The folder of the run, if it has one. */

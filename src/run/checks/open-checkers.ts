@@ -4,8 +4,10 @@ import {
   type CheckerResult,
   type CheckerRule,
   type CheckerSession,
+  defined,
   FaultlineError,
   type Finding,
+  type History,
   type HistoryEvent,
   type NodeObservation,
   type Plan,
@@ -23,6 +25,10 @@ export interface RunCheckers {
   trace(item: TraceItem): void;
   /** Passes on only what comes from a status or a stopped node's log: the checkers have the trace itself. */
   observation(observation: NodeObservation): void;
+  /** The names of the checkers that read traces. */
+  readonly ofTraces: readonly string[];
+  /** The first finding of a checker's `checkEarly`. */
+  checkEarly(): { readonly checker: string; readonly finding: Finding } | undefined;
   finish(): Record<string, CheckerResult>;
 }
 
@@ -31,18 +37,22 @@ interface CheckerOptions {
   readonly model: CheckContext['model'];
   readonly traced: boolean;
   readonly checkers: readonly Checker[];
+  /** Has each event before the checkers receive it. */
+  readonly recorded?: History;
   /** Called at once with each finding that is certain. */
   readonly found: (checker: string, finding: Finding) => void;
 }
 
-export function openCheckers({ plan, model, traced, checkers, found }: CheckerOptions): RunCheckers {
+export function openCheckers({ plan, model, traced, checkers, recorded, found }: CheckerOptions): RunCheckers {
   const traceContains = traceContainsOf(plan);
-  const opened = checkers.map((checker) => new OpenChecker(checker, { plan, model, traced, traceContains }, found));
+  const context = { plan, model, traced, traceContains, ...defined({ recorded }) };
+  const opened = checkers.map((checker) => new OpenChecker(checker, context, found));
   // All checkers get the same event objects. A checker of a user's module that changed one would change it for the next checker, so they
   // are frozen.
   const shared = plan.system.from === undefined ? <T>(item: T): T => item : frozen;
   const tracing = opened.filter(({ readsTrace }) => readsTrace);
   return {
+    ofTraces: tracing.map(({ name }) => name),
     history(event) {
       for (const checker of opened) checker.history(shared(event));
     },
@@ -52,6 +62,13 @@ export function openCheckers({ plan, model, traced, checkers, found }: CheckerOp
     observation(observation) {
       if (observation.polled === undefined && observation.log === undefined) return;
       for (const checker of opened) checker.status(shared(observation));
+    },
+    checkEarly() {
+      for (const checker of opened) {
+        const finding = checker.checkEarly();
+        if (finding !== undefined) return { checker: checker.name, finding };
+      }
+      return undefined;
     },
     finish: () => Object.fromEntries(opened.map((checker) => [checker.name, checker.finish()])),
   };
@@ -104,6 +121,13 @@ class OpenChecker {
 
   status(observation: NodeObservation): void {
     this.#try('status', () => synchronous(this.#session?.status?.(observation)));
+  }
+
+  checkEarly(): Finding | undefined {
+    return this.#try('checkEarly', () => {
+      const finding = synchronous(this.#session?.checkEarly?.());
+      return finding === undefined ? undefined : withRuleTexts(checkedFinding(finding), this.#rules);
+    });
   }
 
   finish(): CheckerResult {

@@ -6,7 +6,7 @@ import {
   type CheckerResult,
   type ClientEvent,
   type FaultReport,
-  type HistoryEvent,
+  type History,
   type Ms,
   type NodeId,
   type Plan,
@@ -29,7 +29,7 @@ export function withSilentNodes(
   liveness: CheckerResult,
   { phases, load }: Plan,
   faults: readonly FaultReport[],
-  history: readonly HistoryEvent[],
+  history: History,
 ): CheckerResult {
   if (liveness.verdict !== 'valid' || phases.finalReadsMs > 0 || load.script !== undefined) return liveness;
   const silences = new Map<NodeId, Silence>();

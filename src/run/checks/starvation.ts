@@ -5,10 +5,11 @@
  */
 import {
   type CheckerResult,
+  citedEvent,
   defined,
   type Finding,
   type Goal,
-  type HistoryEvent,
+  type History,
   lagWithin,
   type Ms,
   openGoals,
@@ -53,7 +54,7 @@ function describeLoss(what: string, lostMs: Ms, totalMs: Ms): string | undefined
 
 interface JudgedRun {
   readonly results: Readonly<Record<string, CheckerResult>>;
-  readonly history: readonly HistoryEvent[];
+  readonly history: History;
   readonly goals?: readonly Goal[] | undefined;
   readonly starvation?: Starvation | undefined;
 }
@@ -63,7 +64,7 @@ export function excuseStarvation<Run extends JudgedRun>(run: Run): Run {
   const { starvation, history } = run;
   if (starvation === undefined) return run;
   const { loadEndMs, duringLoad, afterLoad } = starvation;
-  const isAfterLoad = (index: number): boolean => (history[index]?.time ?? 0) / 1e6 > loadEndMs;
+  const isAfterLoad = (index: number): boolean => (citedEvent(history, index)?.time ?? 0) / 1e6 > loadEndMs;
   const isExcused = (checker: string, finding: Finding): boolean => {
     if (!isLivenessFinding(checker, finding)) return false;
     if (checker === 'liveness' || finding.events?.some(isAfterLoad)) return afterLoad !== undefined;

@@ -3,7 +3,7 @@ import {
   type ClientEvent,
   type FaultReport,
   type Goal,
-  type HistoryEvent,
+  type History,
   isClientEvent,
   isJsonObject,
   type Plan,
@@ -22,7 +22,7 @@ interface Call {
   readonly completion: ClientEvent;
 }
 
-export function applicationGoals(plan: Plan, faults: readonly FaultReport[], history: readonly HistoryEvent[]): Goal[] {
+export function applicationGoals(plan: Plan, faults: readonly FaultReport[], history: History): Goal[] {
   if (plan.hasGoals !== true || plan.workload.invariants === undefined) return [];
   const calls = callsIn(history).filter(({ invocation }) => !isQuery(plan, invocation.f));
   return [
@@ -44,13 +44,16 @@ export function isUnanswered(error: string): boolean {
   return /^(?:timeout|reset|refused|interrupted|http-5\d\d)$/.test(error);
 }
 
-function callsIn(history: readonly HistoryEvent[]): Call[] {
+function callsIn(history: History): Call[] {
   const open = new Map<number, ClientEvent>();
-  return history.filter(isClientEvent).flatMap((event) => {
+  const calls: Call[] = [];
+  for (const event of history) {
+    if (!isClientEvent(event)) continue;
     const invocation = open.get(event.process);
     open.set(event.process, event);
-    return event.type === 'invoke' || invocation === undefined ? [] : [{ invocation, completion: event }];
-  });
+    if (event.type !== 'invoke' && invocation !== undefined) calls.push({ invocation, completion: event });
+  }
+  return calls;
 }
 
 /** A service that is overloaded answers only between the faults, so no fault meets work that it has acknowledged. */
@@ -103,7 +106,7 @@ function retryGoals(calls: readonly Call[], faults: readonly FaultReport[]): Goa
  * A query of `once` must be able to miss an effect. One that lists ids can; one that is made for each id shows it by its control. If a query
  * gave no answer at all, the checker of invariants says why.
  */
-function queryGoals({ workload: { invariants = [] } }: Plan, history: readonly HistoryEvent[]): Goal[] {
+function queryGoals({ workload: { invariants = [] } }: Plan, history: History): Goal[] {
   return invariants.flatMap(({ name, f, kind }) => {
     const answer = kind === 'once' ? history.findLast((event) => event.f === f && event.type === 'ok')?.value : undefined;
     if (!isJsonObject(answer)) return [];
@@ -121,7 +124,7 @@ function queryGoals({ workload: { invariants = [] } }: Plan, history: readonly H
 }
 
 /** A pass names each query that began with a statement whose row was not checked. */
-function setUpGoals({ workload: { invariants = [] } }: Plan, history: readonly HistoryEvent[]): Goal[] {
+function setUpGoals({ workload: { invariants = [] } }: Plan, history: History): Goal[] {
   return invariants.flatMap(({ name, f }) => {
     const answer = history.findLast((event) => event.f === f && event.type === 'ok')?.value;
     if (!isJsonObject(answer) || answer['hasSetUp'] !== true) return [];

@@ -2,8 +2,9 @@
 import {
   addTo,
   type FaultReport,
+  firstAtOrAfter,
   type Goal,
-  type HistoryEvent,
+  type History,
   isClientEvent,
   type Ms,
   type NodeId,
@@ -16,7 +17,7 @@ import { AWAY_MS } from '../clients/client-thread.ts';
 import { goal } from './goal.ts';
 
 /** A node is untested if no client reached it during most of the faults that left it running. */
-export function reachGoals(plan: Plan, faults: readonly FaultReport[], history: readonly HistoryEvent[]): Goal[] {
+export function reachGoals(plan: Plan, faults: readonly FaultReport[], history: History): Goal[] {
   const { load, limits, system } = plan;
   // A script is written for its nodes. The simulation draws the number of clients, and reaches all nodes with other seeds.
   const isVaried = worldNamed(plan.world).virtualTime && load.concurrency < system.nodes.length;
@@ -37,7 +38,7 @@ export function reachGoals(plan: Plan, faults: readonly FaultReport[], history: 
 }
 
 /** When operations began or ended at each node, in order. Undefined if an answer names no node, since it may have come from any. */
-function timesReached(history: readonly HistoryEvent[]): ReadonlyMap<NodeId, readonly Ms[]> | undefined {
+function timesReached(history: History): ReadonlyMap<NodeId, readonly Ms[]> | undefined {
   const times = new Map<NodeId, Ms[]>();
   for (const event of history) {
     if (!isClientEvent(event)) continue;
@@ -53,7 +54,7 @@ function isUntested({ load }: Plan, node: NodeId, timesMs: readonly Ms[], faults
   const visitMs = AWAY_MS + load.operationTimeoutMs + 2 * gapMs;
   const whileRunning = faults.filter(({ kind, target }) => stateUnder(kind) === undefined || !target.includes(node));
   const missed = whileRunning.filter(({ beganAtMs = 0, endedAtMs = Number.POSITIVE_INFINITY }) => {
-    const nextMs = timesMs.find((atMs) => atMs >= beganAtMs - visitMs);
+    const nextMs = firstAtOrAfter(timesMs, beganAtMs - visitMs);
     return nextMs === undefined || nextMs > endedAtMs + gapMs;
   });
   return missed.length > whileRunning.length / 2;

@@ -7,7 +7,7 @@ import {
   type FaultStep,
   faultKindOf,
   type Goal,
-  type HistoryEvent,
+  type History,
   isJsonObject,
   type Plan,
   requiredScriptOf,
@@ -30,7 +30,7 @@ export function runGoals(
   faults: readonly FaultReport[],
   counts: LoadCounts,
   unavailable = false,
-  history: readonly HistoryEvent[] = [],
+  history: History = [],
 ): Goal[] {
   const counted = countedFaults(plan, faults);
   const script = requiredScriptOf(plan);

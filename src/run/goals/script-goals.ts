@@ -5,7 +5,7 @@
 import {
   type FaultReport,
   type Goal,
-  type HistoryEvent,
+  type History,
   isJsonObject,
   type OperationRecord,
   pairOperations,
@@ -26,11 +26,7 @@ export function sentGoal(scriptLength: number, unsentCount: number): Goal {
 }
 
 /** A fix often refuses what the bug has answered during a fault. So such operations are only listed as not tested. */
-export function answerGoals(
-  script: readonly ScriptedOperation[],
-  faults: readonly FaultReport[],
-  history: readonly HistoryEvent[],
-): Goal[] {
+export function answerGoals(script: readonly ScriptedOperation[], faults: readonly FaultReport[], history: History): Goal[] {
   const operations = operationsOfLoad(history);
   if (operations.length === 0) return [];
   const writes = new Set(script.filter(({ readOnly }) => !readOnly).map(({ f }) => f));
@@ -50,7 +46,7 @@ export function answerGoals(
   return [goal(text, unanswered.length === 0 && plural(operations.length, 'operation'))];
 }
 
-function operationsOfLoad(history: readonly HistoryEvent[]): OperationRecord[] {
+function operationsOfLoad(history: History): OperationRecord[] {
   const phases = history.filter(({ process, f }) => process === 'nemesis' && f === 'phase');
   const safety = phases.find(({ value }) => isJsonObject(value) && value['name'] === 'safety');
   if (safety === undefined) return [];

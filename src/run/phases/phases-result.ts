@@ -5,6 +5,7 @@ import {
   type FaultReport,
   type Goal,
   isTolerated,
+  type LoadEnd,
   momentOfStrike,
   type Plan,
   type ResolvedSystem,
@@ -30,6 +31,7 @@ export interface RunPhasesResult {
   /** The harness failed. */
   readonly broken?: Error;
   readonly interrupted?: string;
+  readonly loadEnd?: LoadEnd;
   readonly remarks: readonly string[];
 }
 

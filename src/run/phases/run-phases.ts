@@ -17,6 +17,7 @@ import {
   isTolerated,
   type Json,
   type JsonObject,
+  type LoadEnd,
   type Ms,
   type NodeId,
   type PhaseName,
@@ -103,6 +104,8 @@ export interface PhaseProgress {
 export interface RunPhases {
   /** Ends the run early, in good order. */
   interrupt(why: string): void;
+  /** Ends the load early and skips the majority phase. The faults are healed, and the final reads and checks follow. */
+  endLoad(end: LoadEnd): void;
   /** Ends the run at once: the harness cannot go on. */
   fail(error: Error): void;
   /** Records that the harness was late. Its nodes share the machine, so they may have stood still too, as in a `pause`. */
@@ -160,6 +163,7 @@ class Phases implements RunPhases {
   /** Set during the safety phase. */
   #safetyEndsAt: Ms | undefined;
   #interrupted: string | undefined;
+  #loadEnd: LoadEnd | undefined;
   #scenarioError: Error | undefined;
   #over = false;
   #loadFromMs: Ms | undefined;
@@ -309,6 +313,15 @@ class Phases implements RunPhases {
     if (!this.#over) this.#options.cluster.clock.timer(INTERRUPTED_HEAL_MAX_MS, () => this.#finish());
   }
 
+  endLoad(end: LoadEnd): void {
+    if (this.#safetyEndsAt === undefined || this.#loadEnd !== undefined) return;
+    this.#loadEnd = end;
+    // The caller may be in the middle of an event that not every listener has received yet.
+    this.#options.cluster.clock.timer(0, () => {
+      if (!this.#over) this.#endSafety();
+    });
+  }
+
   fail(error: Error): void {
     this.#finish(error);
   }
@@ -410,7 +423,8 @@ class Phases implements RunPhases {
     this.#safetyEndsAt = undefined;
     this.#loadToMs = this.#options.cluster.clock.now();
     this.#faults.stop();
-    if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined || this.#faults.isStuck) return this.#heal();
+    const isCutShort = this.#interrupted !== undefined || this.#loadEnd !== undefined;
+    if (core === undefined || phases.coreMs === 0 || isCutShort || this.#faults.isStuck) return this.#heal();
     this.#enter('core');
     const { clock } = this.#options.cluster;
     let aloneSinceMs = 0;
@@ -589,7 +603,7 @@ class Phases implements RunPhases {
       scenarios: ofScenarios.results,
       deaths: this.#watch.deaths,
       service: this.#serviceRecord(plan, faults),
-      ...defined({ load: this.#load(), unclearExit: this.#watch.unclearExit }),
+      ...defined({ load: this.#load(), unclearExit: this.#watch.unclearExit, loadEnd: this.#loadEnd }),
       remarks: [...livenessRemarks(evidence), ...ofScenarios.remarks, ...remarks],
       ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
     });

@@ -185,7 +185,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       support: faultSupport(system, world, config),
     }),
     hasGoals: true,
-    ...defined({ known: entry.known }),
+    ...defined({ known: entry.known, traces: entry.traces }),
     ...(workload.invariants !== undefined && { hasControls: true }),
     checkers,
     limits: { ...defaultLimits, ...entry.limits },

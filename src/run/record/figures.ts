@@ -7,7 +7,7 @@ import {
   firstAtOrAfter,
   firstIndex,
   type GatedEntry,
-  type HistoryEvent,
+  type History,
   isClientEvent,
   isJsonObject,
   isReadBack,
@@ -24,9 +24,7 @@ import {
 } from '../../core/index.ts';
 import { evaluatedRules, formatCount, formatMs } from '../../report/index.ts';
 import { downtimeOf, type Excuses, findOutages, longestOutageIn, type WriteRules } from './downtime.ts';
-
-/** A quantile uses at most this many latencies. */
-const SAMPLES_MAX = 2_000_000;
+import { type LoadOperation, LoadOperations } from './load-operations.ts';
 
 /** Errors that are answers about the data: the system processed the request and refused it. */
 const answeredFailures: readonly (string | undefined)[] = [undefined, 'precondition-failed', 'not-a-string'];
@@ -47,7 +45,7 @@ export interface ServiceRecord extends Pick<WriteRules, 'isDeclined'> {
 }
 
 export interface MeasuredRun {
-  readonly history: readonly HistoryEvent[];
+  readonly history: History;
   readonly faults: readonly FaultReport[];
   readonly results: Readonly<Record<string, CheckerResult>>;
   /** The rate of the load; 0 means a closed loop. */
@@ -70,29 +68,56 @@ export interface MeasuredRun {
 export function measureRun(run: MeasuredRun): RunFigures {
   const { results, ratePerSecond, atFullSpeed = [] } = run;
   const load = readLoad(run);
-  const kept = load.operations.filter(({ fromMs, toMs }) => !overlapsAny({ fromMs, toMs: toMs ?? load.span.toMs }, load.lags));
-  const underFaults = kept.filter(({ underFault }) => underFault);
-  const disturbed = withRecovery(load);
-  const outside: EndedOk[] = [];
-  const during: EndedOk[] = [];
-  for (const { f, ended, fromMs, toMs } of kept) {
-    if (ended !== 'ok' || toMs === undefined || overlapsAny({ fromMs, toMs }, atFullSpeed)) continue;
-    (overlapsAny({ fromMs, toMs }, disturbed) ? during : outside).push({ isRead: readKinds.has(f), ms: toMs - fromMs });
-  }
+  const { okCount, laggedCount, asked, answered, outside, during } = measureOperations(load, atFullSpeed);
+  const reads = [outside.reads, during.reads];
+  const writes = [outside.writes, during.writes];
   return {
-    okCount: load.operations.filter(({ ended }) => ended === 'ok').length,
-    duringFaults: {
-      answered: underFaults.filter(({ ended }) => ended !== 'unanswered').length,
-      asked: underFaults.length,
-      p99Ms: quantile(during, 0.99),
-    },
-    p99Ms: quantile(outside, 0.99),
-    overallP99Ms: quantile([...outside, ...during], 0.99),
-    latencyMs: ratePerSecond === 0 ? null : lowerQuartile([...outside, ...during]),
+    okCount,
+    duringFaults: { answered, asked, p99Ms: quantile([during.reads, during.writes], 0.99) },
+    p99Ms: quantile([outside.reads, outside.writes], 0.99),
+    overallP99Ms: quantile([...reads, ...writes], 0.99),
+    latencyMs: ratePerSecond === 0 ? null : lowerQuartile(reads, writes),
     ...measureService(run, load),
     rules: [...(evaluatedRules(results) ?? [])].flatMap(([rule, count]) => (count > 0 ? [rule] : [])),
-    lag: { ms: roundMs(lagWithin(load.span, load.lags)), operations: load.operations.length - kept.length },
+    lag: { ms: roundMs(lagWithin(load.span, load.lags)), operations: laggedCount },
   };
+}
+
+interface Latencies {
+  readonly reads: Ms[];
+  readonly writes: Ms[];
+}
+
+interface OperationFigures {
+  okCount: number;
+  laggedCount: number;
+  /** Operations that began under a fault, and those of them that got an answer. */
+  asked: number;
+  answered: number;
+  /** Successful operations, by whether they overlapped a fault or the recovery from it. */
+  readonly outside: Latencies;
+  readonly during: Latencies;
+}
+
+function measureOperations(load: Load, atFullSpeed: readonly Span[]): OperationFigures {
+  const disturbed = withRecovery(load);
+  const outside: Latencies = { reads: [], writes: [] };
+  const during: Latencies = { reads: [], writes: [] };
+  const figures = { okCount: 0, laggedCount: 0, asked: 0, answered: 0, outside, during };
+  for (const { isRead, underFault, ended, fromMs, toMs = load.span.toMs } of load.operations) {
+    const span = { fromMs, toMs };
+    if (ended === 'ok') figures.okCount += 1;
+    if (overlapsAny(span, load.lags)) {
+      figures.laggedCount += 1;
+      continue;
+    }
+    if (underFault) figures.asked += 1;
+    if (underFault && ended !== 'unanswered') figures.answered += 1;
+    if (ended !== 'ok' || overlapsAny(span, atFullSpeed)) continue;
+    const { reads, writes } = overlapsAny(span, disturbed) ? during : outside;
+    (isRead ? reads : writes).push(toMs - fromMs);
+  }
+  return figures;
 }
 
 export function hadEffect({ state }: FaultReport): boolean {
@@ -139,33 +164,14 @@ function isWrite({ isReadOnly }: MeasuredRun, f: string, value: Json): boolean {
 }
 
 /** Reads and writes have the same weight, however many there are of each: a system may become slower at only one of them. */
-function lowerQuartile(operations: readonly EndedOk[]): Ms | null {
-  const quick = [true, false].flatMap(
-    (isRead) =>
-      quantile(
-        operations.filter((operation) => operation.isRead === isRead),
-        0.25,
-      ) ?? [],
-  );
+function lowerQuartile(reads: readonly (readonly Ms[])[], writes: readonly (readonly Ms[])[]): Ms | null {
+  const quick = [reads, writes].flatMap((latencies) => quantile(latencies, 0.25) ?? []);
   return quick.length === 0 ? null : roundMs(quick.reduce((product, ms) => product * ms, 1) ** (1 / quick.length));
-}
-
-interface EndedOk {
-  readonly isRead: boolean;
-  readonly ms: Ms;
-}
-
-interface LoadOperation extends Pick<Span, 'fromMs'> {
-  readonly f: string;
-  readonly isWrite: boolean;
-  readonly underFault: boolean;
-  toMs?: Ms;
-  ended: 'ok' | 'answered' | 'unanswered';
 }
 
 interface Load {
   readonly span: Span;
-  readonly operations: readonly LoadOperation[];
+  readonly operations: Iterable<LoadOperation>;
   /** The periods during which at least one fault was at work. */
   readonly stretches: readonly Span[];
   /** The same without background latency. */
@@ -177,8 +183,8 @@ interface Load {
 function readLoad(run: MeasuredRun): Load {
   const { history, faults, background } = run;
   const atWork = new Set(faults.filter(hadEffect).map(({ id }) => id));
-  const operations: LoadOperation[] = [];
-  const open = new Map<number, LoadOperation>();
+  const operations = new LoadOperations();
+  const open = new Map<number, { readonly number: number; readonly isWrite: boolean }>();
   const writesAtMs: Ms[] = [];
   const lags: Span[] = [];
   const stretches = openSpans();
@@ -217,18 +223,16 @@ function readLoad(run: MeasuredRun): Load {
   function client({ type, process, f, value, error }: ClientEvent): void {
     if (type === 'invoke') {
       if (beganMs === undefined || endedMs !== undefined) return void open.delete(process);
-      const underFault = stretches.isOpen();
-      const operation: LoadOperation = { f, isWrite: isWrite(run, f, value), fromMs: nowMs, underFault, ended: 'unanswered' };
-      operations.push(operation);
-      open.set(process, operation);
+      const number = operations.begin({ fromMs: nowMs, isRead: readKinds.has(f), underFault: stretches.isOpen() });
+      open.set(process, { number, isWrite: isWrite(run, f, value) });
       return;
     }
     const operation = open.get(process);
     if (operation === undefined) return;
     open.delete(process);
-    operation.toMs = nowMs;
-    if (type === 'ok') operation.ended = 'ok';
-    else if (type === 'fail' && answeredFailures.includes(error)) operation.ended = 'answered';
+    const isAnswered = type === 'fail' && answeredFailures.includes(error);
+    const withoutSuccess = isAnswered ? 'answered' : 'unanswered';
+    operations.end(operation.number, nowMs, type === 'ok' ? 'ok' : withoutSuccess);
     if (type === 'ok' && operation.isWrite) writesAtMs.push(nowMs);
   }
 }
@@ -282,10 +286,16 @@ function largest(values: readonly Ms[]): Ms | null {
   return values.length === 0 ? null : values.reduce((most, value) => Math.max(most, value));
 }
 
-/** The quantile by nearest rank. */
-function quantile(operations: readonly EndedOk[], share: number): Ms | null {
-  if (operations.length === 0) return null;
-  const sorted = Float64Array.from(operations.slice(0, SAMPLES_MAX), ({ ms }) => ms).sort();
+/** The quantile of all latencies together, by nearest rank. */
+function quantile(parts: readonly (readonly Ms[])[], share: number): Ms | null {
+  const sorted = new Float64Array(parts.reduce((count, part) => count + part.length, 0));
+  if (sorted.length === 0) return null;
+  let filled = 0;
+  for (const part of parts) {
+    sorted.set(part, filled);
+    filled += part.length;
+  }
+  sorted.sort();
   return roundMs(sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0);
 }
 

@@ -7,6 +7,7 @@ import {
   FaultlineError,
   type Finding,
   type Goal,
+  type GrowingSequence,
   type HistoryEvent,
   type Ms,
   type NodeObservation,
@@ -25,7 +26,7 @@ import {
 import { knownReasonOf, StatusLog, withWitnessedResets } from '../../findings/index.ts';
 import type { DecisionLog } from '../../nemesis/index.ts';
 import { noteShape, observationShape, type Secrets, type Shape, verdictShape } from '../../secrets/index.ts';
-import { openRun, type RunReader, type RunWriter } from '../../store/index.ts';
+import { openRun, type RunReader, type RunWriter, SpilledSequence } from '../../store/index.ts';
 import { CallRecorder } from '../calls/call-recorder.ts';
 import { Capture } from '../calls/capture.ts';
 import { citedCalls, idsOfCalls } from '../calls/cited-calls.ts';
@@ -45,9 +46,13 @@ import { isUnavailable } from '../phases/core-phase.ts';
 import type { RunPhasesResult } from '../phases/phases-result.ts';
 import { isDurabilityAssumed } from '../plan/scenarios.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
+import { LoadWatch, type LoadWatchOptions } from './load-watch.ts';
 import { logTimesOf } from './log-times.ts';
 import { type AskGate, buildVerdict, summarize } from './verdict.ts';
 import { buildReport } from './write-report.ts';
+
+/** For each node. */
+const STATUSES_IN_MEMORY_MAX = 4096;
 
 interface RunRecordOptions {
   readonly plan: Plan;
@@ -63,6 +68,8 @@ interface RunRecordOptions {
   readonly found?: (checker: string, finding: Finding) => void;
   /** Absent: nothing is stored. */
   readonly writer?: RunWriter | undefined;
+  /** The folder whose disk holds the older part of a long history. Default: that of `writer`. Without either, it stays in memory. */
+  readonly spillDir?: string;
   /** Masked in everything that is stored or shown. Checkers get the original values: masking would make different values equal. */
   readonly secrets?: Secrets;
   /** Called once, if a file cannot be written. After that, nothing more is written. */
@@ -95,10 +102,11 @@ interface EndedRun {
 
 /**
  * Records and checks one run, in either world or from its files. Each event is written to its file first, and then passed to the checkers.
+ * The caller closes the record.
  */
 export class RunRecord {
-  readonly history: HistoryEvent[] = [];
-  readonly statuses: StatusLog = new StatusLog();
+  readonly history: GrowingSequence<HistoryEvent>;
+  readonly statuses: StatusLog = new StatusLog(() => this.#newSequence(STATUSES_IN_MEMORY_MAX));
   readonly counts: LoadCounter;
   readonly assertions: AssertionCheck;
   readonly logs: LogCheck;
@@ -106,6 +114,7 @@ export class RunRecord {
   readonly #checkers: RunCheckers;
   readonly #traceCheck: TraceCheck | undefined;
   readonly #knownFailures: KnownFailures;
+  readonly #spilled: SpilledSequence<unknown>[] = [];
   readonly #startedAt = new Date();
   #calls: CallRecorder | undefined;
   #canWrite: boolean;
@@ -121,10 +130,11 @@ export class RunRecord {
     };
     const plan = options.decisions?.planForCheckers() ?? options.plan;
     this.#options = options;
+    this.history = this.#newSequence();
     this.#knownFailures = new KnownFailures(options.plan);
     this.#canWrite = options.writer !== undefined;
     this.counts = new LoadCounter(readOnlyOperations(plan, workload), workload.operations, (f) => !isQuery(plan, f));
-    this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
+    this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found, recorded: this.history });
     const sometimes = options.system?.services.flatMap(({ observation }) => observation.sometimes ?? []) ?? [];
     this.assertions = new AssertionCheck(sometimes, (finding) => found('assertions', finding));
     this.logs = new LogCheck((node) => options.system && serviceOf(options.system, node).observation.logPatterns);
@@ -155,7 +165,7 @@ export class RunRecord {
     };
   }
 
-  /** Begins to record the traffic, if the run is of an application and is stored. The caller closes the recorder after `conclude`. */
+  /** Begins to record the traffic, if the run is of an application and is stored. */
   recordCalls({ clock, links }: Pick<Cluster, 'clock' | 'links'>): CallRecorder | undefined {
     const { plan, writer } = this.#options;
     if (writer === undefined || plan.workload.invariants === undefined) return undefined;
@@ -171,6 +181,16 @@ export class RunRecord {
     this.#write((writer) => writer.observation(this.#masked(observation, observationShape)));
     this.statuses.add(observation);
     this.#checkers.observation(observation);
+  }
+
+  /** The caller passes each event to the watch, after `event`. */
+  watchLoad(options: Omit<LoadWatchOptions, 'plan' | 'dir' | 'checkEarly'>): LoadWatch {
+    const { plan, writer } = this.#options;
+    return new LoadWatch({ ...options, plan, dir: writer?.dir, checkEarly: () => this.#checkers.checkEarly() });
+  }
+
+  get checkersOfTraces(): readonly string[] {
+    return this.#checkers.ofTraces;
   }
 
   /** Ends the checkers of the plan, and returns their results. */
@@ -241,7 +261,7 @@ export class RunRecord {
   conclude({ outcome, askGate, isBrief, logTimeOf, ...ended }: EndedRun): RunVerdict {
     const { writer, secrets, system } = this.#options;
     const plan = this.#executedPlan();
-    const { faults, interrupted } = outcome;
+    const { faults, interrupted, loadEnd } = outcome;
     // What the system itself has logged tells most.
     const remarks = [...this.#logRemarks, ...outcome.remarks];
     const verdictWith = (broken: Error | undefined): RunVerdict => {
@@ -251,7 +271,7 @@ export class RunRecord {
         service: outcome.service,
         statuses: this.statuses,
         isDurabilityAssumed: system !== undefined && isDurabilityAssumed(system, plan),
-        ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
+        ...defined({ dir: writer?.dir, broken, interrupted, loadEnd, sometimes: this.assertions.sometimes() }),
         isReadOnly: readOnlyOperations(plan, this.#options.workload),
       });
       return this.#masked({ ...verdict, ...askGate?.(summarize(verdict)) }, verdictShape);
@@ -266,13 +286,43 @@ export class RunRecord {
       const explained = this.#withCalls(verdict, reader, logTimeOf);
       const history = secrets === undefined || secrets.isEmpty ? this.history : reader.history();
       writer.report(buildReport({ plan, verdict: explained, history, reader }));
-      return explained;
+      return this.#withoutUnwantedTraces(explained);
     } catch (error) {
       const unreported: RunVerdict = { ...verdictWith(outcome.broken ?? toError(error)), noReport: true };
       // If only the report failed, the stored verdict must not remain a pass.
       this.#write(() => writer.verdict(unreported));
       return unreported;
     }
+  }
+
+  /** The verdict says so before the files go, so that no reader takes them for missing. */
+  #withoutUnwantedTraces(verdict: RunVerdict): RunVerdict {
+    const { plan, writer } = this.#options;
+    const hasPassed = verdict.outcome === 'pass' && verdict.missedLimits === undefined && verdict.findings === undefined;
+    if (plan.traces !== 'retain-on-failure' || !hasPassed) return verdict;
+    const discarded: RunVerdict = { ...verdict, discarded: true };
+    writer?.verdict(discarded);
+    writer?.discardTraces();
+    return discarded;
+  }
+
+  /** After this, a long history can only be read from the run's folder. */
+  close(): void {
+    this.#calls?.close();
+    for (const sequence of this.#spilled) sequence.close();
+  }
+
+  /** Undefined if a part of the history has left the memory. */
+  historyInMemory(): readonly HistoryEvent[] | undefined {
+    return this.history instanceof SpilledSequence ? this.history.inMemory() : [...this.history];
+  }
+
+  #newSequence<Item>(inMemoryMax?: number): GrowingSequence<Item> {
+    const dir = this.#options.spillDir ?? this.#options.writer?.dir;
+    if (dir === undefined) return [];
+    const sequence = new SpilledSequence<Item>(dir, inMemoryMax);
+    this.#spilled.push(sequence);
+    return sequence;
   }
 
   /** Stores the traffic of the calls that findings cite, and the verdict with what that traffic shows. */

@@ -2,12 +2,13 @@ import {
   type CampaignSummary,
   type CheckerResult,
   type CpuUse,
+  citedEvent,
   defined,
   exitCodes,
   FaultlineError,
   type FaultReport,
   type Finding,
-  type HistoryEvent,
+  type History,
   isBackgroundLatency,
   isClientEvent,
   isJsonObject,
@@ -57,7 +58,7 @@ interface VerdictInput {
   /** Real time that a simulated run took. */
   readonly wallMs?: number;
   readonly results: Readonly<Record<string, CheckerResult>>;
-  readonly history: readonly HistoryEvent[];
+  readonly history: History;
   readonly faults: readonly FaultReport[];
   readonly isReadOnly?: IsReadOnly;
   readonly service?: ServiceRecord | undefined;
@@ -76,6 +77,7 @@ interface VerdictInput {
   readonly starvation?: RunVerdict['starvation'];
   readonly broken?: Error;
   readonly interrupted?: string;
+  readonly loadEnd?: RunVerdict['loadEnd'];
   /** Identifies what happened in a simulated run. */
   readonly digest?: string;
   readonly systemVersion?: string;
@@ -91,13 +93,13 @@ interface VerdictInput {
  */
 export function buildVerdict(measured: VerdictInput): RunVerdict {
   const input = excuseStarvation(measured);
-  const { plan, broken, interrupted, starvation } = input;
+  const { plan, broken, loadEnd, interrupted = loadEnd?.reason, starvation } = input;
   const { counted, isExcused } = excuse({ ...input, results: markKnown(input.results, plan) });
   const results = orderFindings(withCircumstances(counted, { ...input, epochName: epochNameOf(plan) }));
   const reason = broken === undefined ? interrupted : `${broken.message}`;
   const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
   const failedNodes = collectFailedNodes(results, notStarted);
-  const outcome = outcomeWith(results, isExcused, input);
+  const outcome = outcomeWith(results, isExcused, { broken, interrupted });
   const first = leadingFinding(results)?.finding;
   const { dir, scenarioBase } = input;
   const nextSteps = outcome === 'violation' ? nextStepsOf({ plan, first, dir, scenarioBase }) : undefined;
@@ -127,7 +129,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     ...defined({ nextSteps }),
     results,
     ...listFindings(results, outcome, input),
-    ...defined({ reason, starvation }),
+    ...defined({ reason, starvation, loadEnd }),
     ...(broken === undefined ? {} : { code: broken instanceof FaultlineError ? broken.code : 'harness-failed' }),
     ...(failedNodes.length === 0 ? {} : { failedNodes }),
     ...(remarks.length === 0 ? {} : { note: remarks.join('\n') }),
@@ -258,9 +260,8 @@ function isVacuous({ outcome, results, reason }: RunVerdict): boolean {
 /** When the first thing began that the system does not promise to survive; infinite if there was none. */
 function excusedFrom({ faults, history }: Pick<VerdictInput, 'faults' | 'history'>): Ms {
   const faultsMs = faults.flatMap(({ isOutside, beganAtMs = 0 }) => (isOutside === true ? [beganAtMs] : []));
-  const lagsMs = history.flatMap(({ f, value }) =>
-    f === 'lag' && isJsonObject(value) && value['isOutside'] === true ? [Number(value['fromMs'])] : [],
-  );
+  const lags = history.filter(({ f }) => f === 'lag');
+  const lagsMs = lags.flatMap(({ value }) => (isJsonObject(value) && value['isOutside'] === true ? [Number(value['fromMs'])] : []));
   return Math.min(...faultsMs, ...lagsMs);
 }
 
@@ -274,7 +275,7 @@ function excuse(input: VerdictInput): { readonly counted: Results; readonly isEx
   if (!Number.isFinite(fromMs)) return { counted: results, isExcused: false };
   const isEarly = (finding: Finding): boolean => {
     const events = eventsOf(finding);
-    return events.length > 0 && events.every((index) => (history[index]?.time ?? Number.POSITIVE_INFINITY) / 1e6 < fromMs);
+    return events.length > 0 && events.every((index) => (citedEvent(history, index)?.time ?? Number.POSITIVE_INFINITY) / 1e6 < fromMs);
   };
   if (!Object.values(results).some(({ findings }) => findings.some((each) => isEarly(each) && !isKnown(each))))
     return { counted: results, isExcused: true };
@@ -293,14 +294,19 @@ function eventsOf({ events = [], rule, evidence }: Finding): readonly number[] {
   return typeof ofDeath === 'number' ? [ofDeath] : events;
 }
 
-function outcomeWith(results: Results, isExcused: boolean, { broken, interrupted }: VerdictInput): Outcome {
+interface Ending {
+  readonly broken: Error | undefined;
+  readonly interrupted: string | undefined;
+}
+
+function outcomeWith(results: Results, isExcused: boolean, { broken, interrupted }: Ending): Outcome {
   const outcome = outcomeOf(Object.values(results));
   if (outcome === 'violation' && !isExcused) return outcome;
   if (broken !== undefined) return 'broken';
   return interrupted === undefined && outcome !== 'violation' ? outcome : 'inconclusive';
 }
 
-function countOperations(history: readonly HistoryEvent[]): { ok: number; fail: number; info: number } {
+function countOperations(history: History): { ok: number; fail: number; info: number } {
   const open = new Set<number>();
   const ops = { ok: 0, fail: 0, info: 0 };
   for (const event of history) {

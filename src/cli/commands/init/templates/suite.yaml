@@ -19,6 +19,8 @@ defaults:
   config: { @@config@@ }
   workload: { name: kv, keys: 5 }
   limits: { minOkDuringFaults: 5 }
+  # Only runs that fail keep their traces, which are their largest files.
+  traces: retain-on-failure
 
 entries:
   - name: faults

@@ -20,6 +20,8 @@ defaults:
   # Without `rate`, the clients send 200 operations per second, and run at full speed for a few seconds. To measure latency, give a rate
   # that the system can sustain.
   limits: { minOkDuringFaults: 5 }
+  # Only runs that fail keep their traces, which are their largest files.
+  traces: retain-on-failure
 
 entries:
   - name: faults
