@@ -38,6 +38,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   images: { runner: 'zx', file: 'images.mjs', measures: 'the time to start nodes from a cached image' },
   jobs: { runner: 'zx', file: 'jobs.mjs', measures: 'the runs an hour with --jobs' },
   levels: { runner: 'zx', file: 'levels.mjs', measures: 'the planted bugs that raft-safety finds at each level' },
+  'long-runs': { runner: 'tsx', file: 'long-runs.ts', measures: 'how CPU time, disk and memory grow with the length of a run' },
   merge: { runner: 'zx', file: 'merge.mjs', measures: 'the time and memory of `faultline merge`' },
   pbft: { runner: 'zx', file: 'pbft.mjs', measures: 'the throughput of PBFT and of Raft' },
   raft: { runner: 'zx', file: 'raft.mjs', measures: 'what the clients of a Raft cluster wait for' },

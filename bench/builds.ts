@@ -78,9 +78,9 @@ export async function runAll(tasks: readonly (() => Promise<void>)[], jobCount: 
 }
 
 /** Runs a command of the build. After an interrupt, the command has time to stop its nodes. */
-export function faultline(build: Build, args: readonly string[]): Promise<CommandResult> {
+export function faultline(build: Build, args: readonly string[], nodeOptions: readonly string[] = []): Promise<CommandResult> {
   return execaNode(build.program, args, {
-    nodeOptions: [],
+    nodeOptions,
     ipc: false,
     // An inherited VARIANT would plant a bug in the correct twin of an application.
     env: { VARIANT: undefined, NO_COLOR: '1' },

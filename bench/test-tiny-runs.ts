@@ -74,6 +74,11 @@ export const otherRuns: Readonly<Record<string, TinyRun>> = {
   reported: { args: ['--list'], prints: /\| pg-end \| pg \| 8\.9\.0 \|/ },
   coverage: { args: ['--seeds=2'], prints: /snapshots\.ts:\d+ .*2 seeds: \d+ blocks/s },
   report: { args: ['--operations=1000', '--only-build'], prints: /1,000 operations: [\d.]+ MB/ },
+  'long-runs': {
+    args: ['--minutes=0.05,0.1', '--plans=1', '--pairs=1', `--against=${root}`],
+    prints: /\| 0\.1 \|.*opens in \d+ ms.*a bug from 5 s.*[\d.]+ times as many/s,
+    mayMissBug: true,
+  },
   merge: { args: ['--shards=2', '--runs=100', '--samples=2'], prints: /[\d.]+ times as long\n.*200/s },
   detectors: {
     args: ['--seeds=1', '--minutes=0.25', '--svg={dir}/detectors.svg'],

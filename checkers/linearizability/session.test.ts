@@ -1,4 +1,4 @@
-import { check, models } from 'porcupine-wasm';
+import { check, kv } from 'porcupine-wasm';
 import { describe, expect, test } from 'vitest';
 import type { CheckContext, ClientEvent, Plan } from '../../src/core/index.ts';
 import { LinearizabilitySession } from './session.ts';
@@ -13,7 +13,7 @@ function recordKeys(seed: number, wrongKeys: readonly number[]): ClientEvent[] {
   const keys = [0, 1, 2, 3, 4, 5].map((number) => {
     const { events } = recordAsyncStore(seed * 6 + number, { calls: ['put', 'cas', 'append'], failovers: 1, converges: true });
     let length = events.length;
-    while (!wrongKeys.includes(number) && check(models.kv, events.slice(0, length)).verdict === 'invalid') length = Math.floor(length * 0.7);
+    while (!wrongKeys.includes(number) && check(kv, events.slice(0, length)).verdict === 'invalid') length = Math.floor(length * 0.7);
     return events.slice(0, length).map((event) => ({ ...event, key: `k${number}`, process: event.process * 6 + number }));
   });
   const merged = keys.flat().sort((a, b) => a.time - b.time);

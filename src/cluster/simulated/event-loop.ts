@@ -84,8 +84,9 @@ class EventHeap {
 
 /** More events with the same time count as an endless loop: the error is `virtual-time-stands-still`. */
 export const MAX_EVENTS_AT_ONE_INSTANT = 200_000;
-/** More events than this in one run, or that wait at one time, mean that nodes cause ever more of them: the error is `too-many-events`. */
-const MAX_EVENTS = 50_000_000;
+/** More events than this in an hour, or that wait at one time, mean that nodes cause ever more of them: the error is `too-many-events`. */
+const MAX_EVENTS_PER_HOUR = 50_000_000;
+const HOUR_US = 3_600_000_000;
 export const MAX_WAITING_EVENTS = 1_000_000;
 /** Events that are at least this far in the future go to the heap `#far`. */
 const NEAR_US = 20_000;
@@ -167,7 +168,8 @@ export class EventLoop {
       if (atThisInstant > MAX_EVENTS_AT_ONE_INSTANT) throw standsStill(event.timeUs);
       this.nowUs = event.timeUs;
       this.eventCount += 1;
-      if (this.eventCount > MAX_EVENTS || this.#near.size + this.#far.size > MAX_WAITING_EVENTS) throw this.#tooMany();
+      const isOverHourly = this.eventCount > MAX_EVENTS_PER_HOUR && this.eventCount > MAX_EVENTS_PER_HOUR * Math.ceil(this.nowUs / HOUR_US);
+      if (isOverHourly || this.#near.size + this.#far.size > MAX_WAITING_EVENTS) throw this.#tooMany();
       event.happen();
     }
   }
