@@ -13,6 +13,7 @@ import {
   type Plan,
   parseJson,
   type RunVerdict,
+  TRACE_LINE_BYTES_MAX,
   type TraceItem,
   TraceLines,
 } from '../core/index.ts';
@@ -50,6 +51,8 @@ export interface RunReader {
   trace(): Iterable<TraceItem>;
   /** The same events by node, for callers that read several nodes at once. Nodes without a trace are absent. */
   traces(): ReadonlyMap<NodeId, () => Iterable<TraceItem>>;
+  /** The same files as texts of one or more whole lines, for callers that parse only some events. A torn last line is left out. */
+  traceTexts(): ReadonlyMap<NodeId, () => Iterable<string>>;
   /** What nodes reported about themselves, in the order in which it was recorded. Undefined if the folder has no such file. */
   observations(): Iterable<NodeObservation> | undefined;
   /** Undefined if the run did not finish. */
@@ -77,6 +80,7 @@ export function openRun(dir: string, parsePlan: PlanParser): RunReader {
     history: () => readHistoryFile(requireFile(join(folder, runFiles.history)), (warning) => void warnings.push(warning)),
     trace: () => readTraces(join(folder, runFiles.trace), plan.system.nodes),
     traces: () => new Map(filesOf(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTrace(name, path)])),
+    traceTexts: () => new Map(filesOf(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTraceTexts(path)])),
     observations: () => readObservations(join(folder, runFiles.observations)),
     verdict: () => readVerdict(join(folder, runFiles.verdict)),
     calls: () => readCalls(join(folder, runFiles.calls)),
@@ -115,6 +119,23 @@ function* readTrace(node: NodeId, path: string): Generator<TraceItem> {
   const lines = new TraceLines(node);
   for (const chunk of readChunks(path)) yield* lines.feed(chunk);
   yield* lines.finish();
+}
+
+/** Of a line that is longer than `TRACE_LINE_BYTES_MAX`, the beginning is left out, so that the line is no event. */
+function* readTraceTexts(path: string): Generator<string> {
+  let rest: Buffer[] = [];
+  let restBytes = 0;
+  for (const chunk of readChunks(path)) {
+    const end = chunk.lastIndexOf(0x0a);
+    if (end !== -1) {
+      yield Buffer.concat([...rest, chunk.subarray(0, end)]).toString('utf8');
+      rest = [];
+      restBytes = 0;
+    }
+    restBytes += chunk.length - end - 1;
+    if (restBytes > TRACE_LINE_BYTES_MAX) rest = [];
+    else rest.push(Buffer.from(chunk.subarray(end + 1)));
+  }
 }
 
 function readObservations(path: string): Iterable<NodeObservation> | undefined {
@@ -258,7 +279,8 @@ function malformed(file: string, line: number, expected: string): Error {
   return badInput('history-malformed', `Expected ${expected}. A history that was changed by hand cannot be checked.`, { file, line });
 }
 
-const CHUNK_BYTES = 256 * 1024;
+/** The text of a larger chunk would be a large object, which V8 frees later than a small one. */
+const CHUNK_BYTES = 64 * 1024;
 const LINE_BYTES_MAX = 64 * 1024 * 1024;
 
 interface FileLine {
@@ -284,9 +306,14 @@ export function* readLines(path: string): Generator<FileLine> {
   for (const chunk of readChunks(path)) {
     let from = 0;
     for (let end = chunk.indexOf(0x0a); end !== -1; end = chunk.indexOf(0x0a, from)) {
-      rest.push(chunk.subarray(from, end));
+      if (rest.length === 0) {
+        number += 1;
+        yield { number, text: chunk.toString('utf8', from, end), complete: true };
+      } else {
+        rest.push(chunk.subarray(from, end));
+        yield take(true);
+      }
       from = end + 1;
-      yield take(true);
     }
     if (from === chunk.length) continue;
     rest.push(Buffer.from(chunk.subarray(from)));

@@ -248,3 +248,12 @@ it('makes a finished search of crash points the latest, and takes the newest run
   rmSync(run, { recursive: true });
   expect(() => findRun(root, 'latest')).toThrow('got a search of `faultline crash`');
 });
+
+it('the texts of a trace are its whole lines, wherever a chunk of the file ends', () => {
+  const dir = record();
+  const lines = [...Array.from({ length: 5000 }, (_, i) => `${i} ${'é'.repeat(i % 50)}`), '€'.repeat(100_000), '', 'last'];
+  writeFileSync(join(dir, 'trace', 'n1.jsonl'), `${lines.join('\n')}\ntorn`);
+  const texts = [...(openRun(dir, parsePlan).traceTexts().get('n1')?.() ?? [])];
+  expect(texts.length).toBeGreaterThan(1);
+  expect(texts.flatMap((text) => text.split('\n'))).toEqual(lines);
+});
