@@ -12,6 +12,7 @@ export {
   type MessageOutcome,
   messageOutcomeCodes,
   type ReportData,
+  type ReportSource,
 } from './data/index.ts';
 export { type ExportFormat, type ExportSource, type ExportWindow, exportFormats } from './export/index.ts';
 export { type BundleVersions, renderIssue } from './export/issue-text.ts';

@@ -1,11 +1,10 @@
 import {
   commonNameOf,
+  coreSteps,
   cutOf,
   defined,
-  type FaultReport,
   type FaultStep,
   faultKindOf,
-  faultStepOf,
   isBackgroundLatency,
   isJsonObject,
   type Json,
@@ -13,14 +12,17 @@ import {
   type NemesisEvent,
   type PhaseName,
   type Plan,
+  type RunVerdict,
   stateUnder,
   takenForGood,
 } from '../../core/index.ts';
-import { countOutcomes } from './operations.ts';
+import { isWithinAny, overlapsAny, spansNearFindings } from './near-findings.ts';
+import type { OutcomeCounts } from './outcome-counts.ts';
 import { splitRemoved } from './power-cuts.ts';
-import { boundJson, type DeathMark, type FaultInterval, type OperationColumns, type PhaseSpan, type Span } from './report-data.ts';
+import { boundJson, type DeathMark, type FaultInterval, type PhaseSpan, type Span } from './report-data.ts';
 
-const SPANS_MAX = 5000;
+/** Faults, lags and deaths together. Of further ones, only those near findings and the causes of findings are kept. */
+export const SPANS_MAX = 20_000;
 const effectBounds = { chars: 400, items: 24, depth: 4 };
 
 /** Collects phases, faults, lags of the harness and nodes that died by themselves from the nemesis events of the history. */
@@ -34,12 +36,31 @@ export class NemesisCollector {
   readonly deaths: DeathMark[] = [];
   /** CLOCK_MONOTONIC at the history's zero, from the first phase of a run on real processes. */
   monotonicStartMs: number | undefined;
+  readonly #reports: RunVerdict['faults'];
+  readonly #outcomes: OutcomeCounts;
+  readonly #near: readonly Span[];
+  /** Ids of the faults that are kept in spite of the limit. */
+  readonly #wanted: ReadonlySet<string>;
+  readonly #omittedFaults = new Set<string>();
+
+  constructor(verdict: RunVerdict, outcomes: OutcomeCounts) {
+    this.#reports = verdict.faults;
+    this.#outcomes = outcomes;
+    this.#near = spansNearFindings(verdict);
+    const causes = Object.values(verdict.results).flatMap(({ findings }) => findings.flatMap(({ cause }) => cause?.faults ?? []));
+    const near = verdict.faults.filter(
+      ({ beganAtMs: fromMs, endedAtMs: toMs = Number.POSITIVE_INFINITY }) =>
+        fromMs !== undefined && overlapsAny({ fromMs, toMs }, this.#near),
+    );
+    this.#wanted = new Set([...causes, ...near.map(({ id }) => id)]);
+  }
 
   add(event: NemesisEvent): void {
     const atMs = event.time / 1_000_000;
     const value = isJsonObject(event.value) ? event.value : {};
-    if (this.#begun.size + this.lags.length + this.deaths.length + this.#phases.length > SPANS_MAX) {
+    if (!this.#keeps(event.f, text(value['id']), atMs)) {
       this.omitted += 1;
+      if (event.f === 'fault-begin') this.#omittedFaults.add(text(value['id']));
       return;
     }
     switch (event.f) {
@@ -49,9 +70,11 @@ export class NemesisCollector {
         break;
       case 'fault-begin':
         this.#begun.set(text(value['id']), { atMs, value });
+        this.#outcomes.mark(atMs);
         break;
       case 'fault-end':
         this.#ended.set(text(value['id']), { atMs, value });
+        this.#outcomes.mark(atMs);
         break;
       case 'lag':
         this.lags.push({ fromMs: number(value['fromMs'], atMs), toMs: number(value['toMs'], atMs) });
@@ -68,23 +91,27 @@ export class NemesisCollector {
     }
   }
 
+  #keeps(name: NemesisEvent['f'], id: string, atMs: number): boolean {
+    if (name === 'phase' || name === 'node-rebuilt') return true;
+    if (name === 'fault-end') return !this.#omittedFaults.has(id);
+    if (this.#begun.size + this.lags.length + this.deaths.length < SPANS_MAX) return true;
+    return name === 'fault-begin' ? this.#wanted.has(id) : isWithinAny(atMs, this.#near);
+  }
+
   phases(endMs: number): PhaseSpan[] {
     return this.#phases.map(({ name, atMs }, i) => ({ name, fromMs: atMs, toMs: this.#phases[i + 1]?.atMs ?? endMs }));
   }
 
-  faults(
-    plan: Plan,
-    reports: readonly FaultReport[],
-    operations: OperationColumns,
-    endMs: number,
-    lies: readonly string[],
-  ): FaultInterval[] {
-    const ids = new Set([...plan.faults.map(({ id }) => id), ...reports.map(({ id }) => id), ...this.#begun.keys()]);
+  faults(plan: Plan, endMs: number, lies: readonly string[]): FaultInterval[] {
+    const reports = new Map(this.#reports.map((report) => [report.id, report]));
+    const stepOf = stepFinder(plan);
+    const ids = new Set([...plan.faults.map(({ id }) => id), ...reports.keys(), ...this.#begun.keys()]);
+    for (const id of this.#omittedFaults) ids.delete(id);
     return [...ids].map((id) => {
       const begun = this.#begun.get(id);
       const ended = this.#ended.get(id);
-      const step = faultStepOf(plan, id);
-      const report = reports.find((fault) => fault.id === id);
+      const step = stepOf(id);
+      const report = reports.get(id);
       const effect = effectOf(report?.effect, ended?.value['effect']);
       const kind = report?.kind ?? step?.kind ?? text(begun?.value['kind']);
       const taken = takenForGood(effect);
@@ -107,14 +134,20 @@ export class NemesisCollector {
         ...(lies.includes(kind) ? { isLie: true as const, befell: `lied (${kind})` } : {}),
         ...(befell === undefined ? {} : { befell: target.length === 1 ? befell.one : befell.several }),
         forGood,
-        ...(kind === 'delay' && isBackgroundLatency(plan, id) && { isBackground: true as const }),
-        operations: span === undefined ? { ok: 0, fail: 0, info: 0 } : countOutcomes(operations, span),
+        ...(step?.kind === 'delay' && isBackgroundLatency({ ...plan, faults: [step] }, id) && { isBackground: true as const }),
+        operations: span === undefined ? { ok: 0, fail: 0, info: 0 } : this.#outcomes.within(span),
         ...defined({ span, removed }),
         ...(shown === undefined ? {} : { effect: boundJson(shown, effectBounds) }),
         ...(report?.reason === undefined ? {} : { reason: report.reason }),
       };
     });
   }
+}
+
+/** Like `faultStepOf`, for a caller that looks up many faults. */
+export function stepFinder({ faults, core }: Pick<Plan, 'faults' | 'core'>): (id: string) => FaultStep | undefined {
+  const steps = new Map([...(core === undefined ? [] : coreSteps(core)), ...faults].map((step) => [step.id, step]));
+  return (id) => steps.get(id);
 }
 
 /** The verdict has the final effect, but its `termAfter` may be later than the fault's end: in earlier releases, the last of the run. */

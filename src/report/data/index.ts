@@ -3,6 +3,8 @@
  * size limit. The page and all other outputs that draw a run read this data and never the run's folder.
  */
 export { collectReport, type ReportSource } from './collect.ts';
+export { isWithinAny, NEAR_MS, overlapsAny, spansNear, spansNearFindings } from './near-findings.ts';
+export { ROLE_CHANGES_MAX } from './nodes.ts';
 export { collectHistory, type DrawnHistory } from './operations.ts';
 export { describeRemovedFrom } from './power-cuts.ts';
 export type {
@@ -19,5 +21,5 @@ export type {
   Span,
   TraceLine,
 } from './report-data.ts';
-export { absent, columnNames, lowerBound, messageColumnNames, messageOutcomeCodes, outcomeCodes } from './report-data.ts';
+export { absent, columnNames, isRefusal, lowerBound, messageColumnNames, messageOutcomeCodes, outcomeCodes } from './report-data.ts';
 export { describeTraceFields } from './trace-text.ts';

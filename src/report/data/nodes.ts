@@ -1,15 +1,9 @@
-import {
-  defined,
-  Elections,
-  faultKindOf,
-  type NodeId,
-  type NodeObservation,
-  type Plan,
-  roundMs,
-  type TraceEvent,
-} from '../../core/index.ts';
-import type { DeathMark, FaultInterval, IndexSeries, NodeStateSpan, NodeTimeline, RoleChange } from './report-data.ts';
+import { defined, Elections, faultKindOf, type NodeId, type NodeObservation, type Plan, roundMs } from '../../core/index.ts';
+import { stepFinder } from './faults.ts';
+import { overlapsAny } from './near-findings.ts';
+import type { DeathMark, FaultInterval, IndexSeries, NodeStateSpan, NodeTimeline, RoleChange, Span } from './report-data.ts';
 
+/** Of a node's further roles, only those that it had near findings are kept. */
 export const ROLE_CHANGES_MAX = 10_000;
 const SERIES_POINTS_MAX = 2000;
 const BOOTS_MAX = 10_000;
@@ -18,11 +12,21 @@ const LATE_EVENTS_MS = 50;
 /** The same for a fault: a simulated kill may wait 100 ms for a system call of its victim. */
 const LATE_KILL_MS = 150;
 
+interface Boot {
+  fromMs: number;
+  lastMs: number;
+  isUp: boolean;
+}
+
 /** Derives the roles, states and progress of a node from its trace events and observations. Both must come in order. */
 export class NodeCollector {
   readonly node: NodeId;
   readonly #roles: RoleChange[] = [];
-  readonly #boots: { readonly boot: number; fromMs: number; lastMs: number; isUp: boolean }[] = [];
+  /** The node's latest role. Whether it is kept depends on when it ends. */
+  #role: RoleChange | undefined;
+  readonly #near: readonly Span[];
+  readonly #boots: Boot[] = [];
+  readonly #bootsByNumber = new Map<number, Boot>();
   /** For a node without a trace: when each boot first told its status. */
   readonly #firstStatusMs = new Map<number, number>();
   readonly #committed = new StepSeries();
@@ -32,28 +36,40 @@ export class NodeCollector {
   readonly #elections = new Elections();
   #eventCount = 0;
   #boot = 0;
+  /** The boot of the last event, unless it is left out. */
+  #running: Boot | undefined;
   electionsWon = 0;
   rolesOmitted = 0;
   bootsOmitted = 0;
 
-  constructor(node: NodeId) {
+  /** `near`: the times around findings. */
+  constructor(node: NodeId, near: readonly Span[] = []) {
     this.node = node;
+    this.#near = near;
   }
 
-  add(event: TraceEvent, atMs: number): void {
+  /** Takes the boot and the time of each trace event. */
+  add(boot: number, atMs: number): void {
     this.#eventCount += 1;
-    const running = this.#boots.at(-1);
-    if (running?.boot === event.boot) running.lastMs = Math.max(running.lastMs, atMs);
-    if (event.boot === this.#boot) return;
-    this.#boot = event.boot;
-    if (this.#boots.length < BOOTS_MAX) this.#boots.push({ boot: event.boot, fromMs: atMs, lastMs: atMs, isUp: false });
-    else this.bootsOmitted += 1;
+    if (boot === this.#boot) {
+      if (this.#running !== undefined) this.#running.lastMs = Math.max(this.#running.lastMs, atMs);
+      return;
+    }
+    this.#boot = boot;
+    if (this.#boots.length >= BOOTS_MAX) {
+      this.#running = undefined;
+      this.bootsOmitted += 1;
+      return;
+    }
+    this.#running = { fromMs: atMs, lastMs: atMs, isUp: false };
+    this.#boots.push(this.#running);
+    if (!this.#bootsByNumber.has(boot)) this.#bootsByNumber.set(boot, this.#running);
   }
 
   observe(observation: NodeObservation): void {
     const { atMs, boot, role, progress, polled } = observation;
     if (polled?.boot !== undefined && !this.#firstStatusMs.has(polled.boot)) this.#firstStatusMs.set(polled.boot, atMs);
-    const started = this.#boots.find((each) => each.boot === boot);
+    const started = boot === undefined ? undefined : this.#bootsByNumber.get(boot);
     // A node is up from its first reported role; before that it reads its disk.
     if (role !== undefined && started?.isUp === false) {
       started.fromMs = atMs;
@@ -67,10 +83,10 @@ export class NodeCollector {
   }
 
   finish(plan: Plan, faults: readonly FaultInterval[], deaths: readonly DeathMark[], endMs: number): NodeTimeline {
+    this.#endRole(endMs);
     return {
       node: this.node,
       roles: this.#roles,
-      ...(this.rolesOmitted > 0 && { hasMoreRoles: true }),
       polledAtMs: this.#polls.finish().atMs,
       states: this.#states(faults, deaths, endMs),
       clock: clockOf(this.node, plan, faults, endMs),
@@ -80,7 +96,7 @@ export class NodeCollector {
   }
 
   #changeRole({ atMs, role, leads, epoch, polled }: NodeObservation): void {
-    const last = this.#roles.at(-1);
+    const last = this.#role;
     const next = {
       role: role ?? last?.role,
       epoch: epoch ?? last?.epoch,
@@ -88,15 +104,26 @@ export class NodeCollector {
     };
     if (next.role === undefined) return;
     if (last?.role === next.role && last.epoch === next.epoch && (last.leads === true) === next.leads) return;
-    if (this.#roles.length >= ROLE_CHANGES_MAX) this.rolesOmitted += 1;
-    else
-      this.#roles.push({
-        atMs,
-        role: next.role,
-        ...(next.leads ? { leads: true } : {}),
-        ...(polled === undefined ? {} : { isPolled: true }),
-        ...defined({ epoch: next.epoch }),
-      });
+    this.#endRole(atMs);
+    this.#role = {
+      atMs,
+      role: next.role,
+      ...(next.leads ? { leads: true } : {}),
+      ...(polled === undefined ? {} : { isPolled: true }),
+      ...defined({ epoch: next.epoch }),
+    };
+  }
+
+  #endRole(toMs: number): void {
+    const role = this.#role;
+    if (role === undefined) return;
+    if (this.#roles.length < ROLE_CHANGES_MAX || overlapsAny({ fromMs: role.atMs, toMs }, this.#near)) {
+      this.#roles.push(role);
+      return;
+    }
+    this.rolesOmitted += 1;
+    const last = this.#roles.at(-1);
+    if (last !== undefined && last.untilMs === undefined) this.#roles[this.#roles.length - 1] = { ...last, untilMs: role.atMs };
   }
 
   #states(faults: readonly FaultInterval[], deaths: readonly DeathMark[], endMs: number): NodeStateSpan[] {
@@ -110,7 +137,7 @@ export class NodeCollector {
         spans.push({
           state: 'down',
           fromMs: span.fromMs,
-          toMs: this.#upAfter(span.fromMs, LATE_KILL_MS) ?? (this.#eventCount > 0 ? endMs : span.toMs),
+          toMs: this.#upAfter(span.fromMs, LATE_KILL_MS) ?? (this.#eventCount > 0 && this.bootsOmitted === 0 ? endMs : span.toMs),
         });
     }
     for (const { node, atMs } of deaths) {
@@ -179,8 +206,9 @@ function clockOf(node: NodeId, plan: Plan, faults: readonly FaultInterval[], end
   const skews: Skew[] = [];
   const planned = plan.simulation?.clocks[node];
   if (planned !== undefined) skews.push({ fromMs: 0, toMs: endMs, ...planned });
+  const stepOf = stepFinder(plan);
   for (const { id, span, target, state } of faults) {
-    const step = plan.faults.find((each) => each.id === id);
+    const step = stepOf(id);
     const acts = step === undefined ? undefined : faultKindOf(step.kind)?.acts;
     if (step === undefined || acts?.on !== 'clocks' || span === undefined || state === 'missing' || !target.includes(node)) continue;
     skews.push({ ...span, ...acts.rule(step) });

@@ -1,8 +1,7 @@
-import { type ClientEvent, type HistoryExcerpt, type Json, type JsonObject, roundMs } from '../../core/index.ts';
-import { absent, columnNames, lowerBound, type OperationColumns, outcomeCodes, type Span, shorten } from './report-data.ts';
+import { type ClientEvent, defined, type HistoryExcerpt, type Json, type JsonObject, roundMs } from '../../core/index.ts';
+import type { OperationSample } from './operation-sample.ts';
+import { absent, columnNames, lowerBound, type OperationColumns, outcomeCodes, shorten } from './report-data.ts';
 
-/** The report draws at most this many operations; the others are counted and reported as left out. */
-export const OPERATIONS_MAX = 1_000_000;
 const VALUE_CHARS_MAX = 400;
 const NAME_CHARS_MAX = 160;
 /** Limit for all values together, and for all keys together. New texts beyond it are counted and shown as left out. */
@@ -22,7 +21,15 @@ export class OperationCollector {
   readonly #values = new Table();
   readonly #attemptLists = new Table();
   readonly #open = new Map<number, number>();
+  /** By process: its open operation, if that is left out. A finding may still cite its completion. */
+  readonly #skipped = new Map<number, ClientEvent>();
+  readonly #sample: OperationSample | undefined;
   #omitted = 0;
+
+  /** Without a sample, every operation is kept. */
+  constructor(sample?: OperationSample) {
+    this.#sample = sample;
+  }
 
   add(event: ClientEvent): void {
     if (event.type === 'invoke') this.#invoke(event);
@@ -46,6 +53,7 @@ export class OperationCollector {
       ...this.#columns,
       count: this.#columns.startUs.length,
       omitted: this.#omitted,
+      ...defined({ sampling: this.#sample?.finish() }),
       valuesOmitted: this.#values.omitted + this.#keys.omitted,
       names: this.#names.texts,
       keys: this.#keys.texts,
@@ -57,14 +65,19 @@ export class OperationCollector {
   }
 
   #invoke(event: ClientEvent): void {
-    const columns = this.#columns;
-    const row = columns.startUs.length;
-    if (row >= OPERATIONS_MAX) {
+    if (this.#sample?.keeps(event.index, event.time / 1_000_000) === false) {
       this.#omitted += 1;
       this.#open.delete(event.process);
+      this.#skipped.set(event.process, event);
       return;
     }
-    this.#open.set(event.process, row);
+    this.#skipped.delete(event.process);
+    this.#append(event);
+  }
+
+  #append(event: ClientEvent): void {
+    const columns = this.#columns;
+    this.#open.set(event.process, columns.startUs.length);
     columns.startUs.push(Math.round(event.time / 1000));
     columns.durationUs.push(absent);
     columns.outcome.push(outcomeCodes.open);
@@ -80,7 +93,20 @@ export class OperationCollector {
     columns.attempts.push(absent);
   }
 
+  /** Adds an operation that was left out at first, at its place in the order of invocation. */
+  #insert(invocation: ClientEvent): void {
+    const row = lowerBound(this.#columns.invokeIndex, invocation.index);
+    this.#omitted -= 1;
+    this.#append(invocation);
+    for (const column of Object.values(this.#columns)) column.splice(row, 0, column.pop() ?? absent);
+    for (const [process, open] of this.#open) if (open >= row) this.#open.set(process, open + 1);
+    this.#open.set(invocation.process, row);
+  }
+
   #complete(event: ClientEvent): void {
+    const skipped = this.#skipped.get(event.process);
+    this.#skipped.delete(event.process);
+    if (skipped !== undefined && this.#sample?.isCited(event.index) === true) this.#insert(skipped);
     const row = this.#open.get(event.process);
     if (row === undefined) return;
     this.#open.delete(event.process);
@@ -110,20 +136,6 @@ export function collectHistory({ events, ...excerpt }: HistoryExcerpt): DrawnHis
   const collector = new OperationCollector();
   for (const [position, event] of events.entries()) collector.add({ ...event, time: position * 1_000_000 });
   return { ...excerpt, operations: collector.finish() };
-}
-
-/** How the operations invoked within a span ended; `info` includes operations that never ended. */
-export function countOutcomes(operations: OperationColumns, span: Span): { ok: number; fail: number; info: number } {
-  const counts = { ok: 0, fail: 0, info: 0 };
-  const toUs = span.toMs * 1000;
-  for (let row = lowerBound(operations.startUs, span.fromMs * 1000); row < operations.count; row += 1) {
-    if ((operations.startUs[row] ?? 0) > toUs) break;
-    const outcome = operations.outcome[row];
-    if (outcome === outcomeCodes.ok) counts.ok += 1;
-    else if (outcome === outcomeCodes.fail) counts.fail += 1;
-    else counts.info += 1;
-  }
-  return counts;
 }
 
 /** End of the last operation that ended. */

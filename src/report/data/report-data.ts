@@ -23,6 +23,7 @@ export interface ReportData {
   /** Where the time axis ends. */
   readonly endMs: Ms;
   readonly operations: OperationColumns;
+  readonly service: Service;
   readonly phases: readonly PhaseSpan[];
   readonly faults: readonly FaultInterval[];
   /** How far the faults went, in words. */
@@ -41,6 +42,8 @@ export interface ReportData {
   readonly messages: MessageColumns;
   /** Trace events that findings name and some events around them, by node, in order of (boot, seq). */
   readonly traceLines: readonly TraceLine[];
+  /** The system writes traces, but the run's folder has none. So nothing is known about messages and trace events. */
+  readonly lacksTraces?: true;
   /** What each node wrote over time. A node may have a log and a trace. */
   readonly nodeLines: readonly NodeLines[];
   /** The last lines of each node's log, if given. */
@@ -59,7 +62,7 @@ interface Omitted {
   readonly roleChanges: number;
   readonly starts: number;
   readonly nodes: number;
-  /** Begins and ends of faults, phases, and times in which the harness was late. */
+  /** Begins and ends of faults, deaths, and times in which the harness was late. */
   readonly faultEvents: number;
 }
 
@@ -91,6 +94,8 @@ export interface OperationColumns extends Readonly<Record<(typeof columnNames)[n
   readonly count: number;
   /** Operations left out because of the report's limit. */
   readonly omitted: number;
+  /** Given if the rows are a sample of the run's operations. */
+  readonly sampling?: OperationSampling;
   /** Keys and values shown as left out because of the report's limit for texts. */
   readonly valuesOmitted: number;
   readonly names: readonly string[];
@@ -104,6 +109,33 @@ export interface OperationColumns extends Readonly<Record<(typeof columnNames)[n
    * differs.
    */
   readonly values: readonly string[];
+}
+
+export interface OperationSampling {
+  /** Every operation that was invoked in these times has a row. They surround findings. */
+  readonly complete: readonly Span[];
+  /** This share of the other operations has a row, and so has each that a finding cites. */
+  readonly share: number;
+}
+
+/** Errors with which a healthy system refuses a request. */
+const refusalErrors: readonly (string | undefined)[] = [undefined, 'precondition-failed', 'not-a-string', 'rolled-back'];
+
+/** Whether an operation that failed with this error was still served, like a compare-and-swap that found another value. */
+export function isRefusal(error: string | undefined): boolean {
+  return refusalErrors.includes(error);
+}
+
+/** The times in which no client was served, for the timeline and the coverage. */
+export interface Service {
+  /** From the first invocation to the last. */
+  readonly calls: Span;
+  /** Times without a served operation, whether or not a client was waiting. */
+  readonly quiet: readonly Span[];
+  /** The parts of `quiet` in which calls were waiting or failing. A pause between two failures belongs to such a part. */
+  readonly unserved: readonly Span[];
+  /** Quiet times after the last one of `quiet`, which are left out because of the report's limit. */
+  readonly omitted: number;
 }
 
 /**
@@ -191,10 +223,8 @@ export interface DeathMark {
 
 export interface NodeTimeline {
   readonly node: NodeId;
-  /** Each role lasts until the next. */
+  /** Each role lasts until the next, unless it has an `untilMs`. */
   readonly roles: readonly RoleChange[];
-  /** Later changes of its role were left out. */
-  readonly hasMoreRoles?: true;
   /** When statuses told the node's role, in order. A long run keeps only some. */
   readonly polledAtMs: readonly Ms[];
   readonly states: readonly NodeStateSpan[];
@@ -212,6 +242,8 @@ export interface RoleChange {
   readonly leads?: true;
   /** The role comes from a status, so it is known only at the times of the polls. */
   readonly isPolled?: true;
+  /** Given if the next change was left out because of the report's limit: the time of that change. */
+  readonly untilMs?: Ms;
   /** Absent if the system has no epochs. */
   readonly epoch?: number;
 }

@@ -20,6 +20,8 @@ export interface ExportSource {
   history(): Iterable<HistoryEvent>;
   /** The events of each node, in order. */
   readonly traces: ReadonlyMap<NodeId, () => Iterable<TraceEvent>>;
+  /** The system writes traces, but the run's folder has none. */
+  readonly lacksTraces?: boolean;
   /** Observations of the nodes; those of one node are in order. */
   observations(): Iterable<NodeObservation>;
   /** The system's name for its epochs. */

@@ -3,12 +3,15 @@ import { describeFinding, findingsInOrder, type ReportedFinding } from '../../fi
 import {
   absent,
   type DrawnHistory,
+  isRefusal,
+  isWithinAny,
   lowerBound,
   type NodeTimeline,
   type OperationColumns,
   outcomeCodes,
   type ReportData,
   type RoleChange,
+  spansNearFindings,
 } from '../data/index.ts';
 import { formatSeconds, readable } from '../words/index.ts';
 
@@ -126,10 +129,24 @@ export function readyMs({ data: { phases } }: Pick<Run, 'data'>): number | undef
   return phases.find(({ name }) => name !== 'set-up')?.fromMs;
 }
 
-/** The node's role at this time. */
+/** The node's role at this time. Undefined before its first one, and where the page has left its roles out. */
 export function roleAt(node: NodeTimeline, atMs: number): RoleChange | undefined {
-  const next = firstIndex(node.roles.length, (i) => (node.roles[i]?.atMs ?? 0) > atMs);
-  return node.roles[next - 1];
+  const role = node.roles[firstIndex(node.roles.length, (i) => (node.roles[i]?.atMs ?? 0) > atMs) - 1];
+  return role?.untilMs !== undefined && atMs >= role.untilMs ? undefined : role;
+}
+
+/** Whether the page has every fault and every role at this time. Otherwise their absence proves nothing. */
+export function isCompleteAt({ data }: Pick<Run, 'data'>, atMs: number): boolean {
+  if (data.omitted.faultEvents === 0 && data.omitted.roleChanges === 0) return true;
+  if (isWithinAny(atMs, spansNearFindings(data.verdict))) return true;
+  const lacksRole = data.nodes.some((node) => atMs > (node.roles[0]?.atMs ?? atMs) && roleAt(node, atMs) === undefined);
+  return data.omitted.faultEvents === 0 && !lacksRole;
+}
+
+/** For how many operations of the run a row stands that was invoked at this time: 1, unless the page has only a sample there. */
+export function weightAt({ data: { operations } }: Pick<Run, 'data'>, atMs: number): number {
+  const { sampling } = operations;
+  return sampling === undefined || isWithinAny(atMs, sampling.complete) ? 1 : 1 / sampling.share;
 }
 
 /** The age of the status that gives the node's role at this time. Undefined for a role from a trace, which shows every change. */
@@ -154,8 +171,6 @@ export function valueAt(series: NodeTimeline['applied'], atMs: number): number |
   return series.value[firstIndex(series.atMs.length, (i) => (series.atMs[i] ?? 0) > atMs) - 1];
 }
 
-/** Errors with which a healthy system refuses a request. */
-const refusalErrors: readonly (string | undefined)[] = [undefined, 'precondition-failed', 'not-a-string', 'rolled-back'];
 const shadeByOutcome: readonly Shade[] = [shades.ok, shades.fail, shades.info, shades.open];
 
 function columnsOf(
@@ -170,7 +185,7 @@ function columnsOf(
     lane: new Int32Array(count),
     open: [] as number[],
   };
-  const isNo = [absent, ...operations.errors.keys()].filter((index) => refusalErrors.includes(operations.errors[index]));
+  const isNo = [absent, ...operations.errors.keys()].filter((index) => isRefusal(operations.errors[index]));
   let longestMs = 0;
   let laneCount = 0;
   for (let row = 0; row < count; row += 1) {

@@ -13,7 +13,7 @@ import {
   stepsOfTransactions,
 } from '../words/index.ts';
 import { readExplanation, rowOf } from './explanation.ts';
-import { epochText, type OperationRows, openRun, type Run, roleAgeMs, roleAt, stateAt } from './run.ts';
+import { epochText, isCompleteAt, type OperationRows, openRun, type Run, roleAgeMs, roleAt, stateAt } from './run.ts';
 
 const NO_FAULT = 'No fault was active in that time.';
 const REMOVALS_DESCRIBED_MAX = 4;
@@ -194,6 +194,7 @@ function explainAnswer(kind: AnomalyKind, otherKey: string | undefined): string 
 /** Only the faults that `findings/causes.ts` has shown to take part are told. */
 function faultSentences(run: Run, rows: FindingRows): string[] {
   const known = run.data.faults.filter(({ id, span }) => span !== undefined && rows.faults.includes(id));
+  if (known.length === 0 && run.data.omitted.faultEvents > 0) return [];
   if (known.length === 0) return faultsDuring(run, ...affectedSpan(run, rows)).length === 0 ? [NO_FAULT] : [];
   return known.map((fault) => {
     const { span, forGood, id } = fault;
@@ -401,7 +402,7 @@ export function leadersAt(run: Run, atMs: number): Leader[] {
 export function nodeSentence(run: Run, name: string, atMs: number): string | undefined {
   const node = run.data.nodes.find((each) => each.node === name);
   const role = node === undefined ? undefined : roleAt(node, atMs);
-  if (node === undefined || role === undefined) return undefined;
+  if (node === undefined || role === undefined || !isCompleteAt(run, atMs)) return undefined;
   const age = ageText(roleAgeMs(node, atMs));
   const leaders = leadersAt(run, atMs);
   const top = leaders.at(-1);

@@ -31,7 +31,7 @@ export interface TestRun {
 }
 
 /** Returns the same run for the same arguments. */
-export function makeRun({ operationCount, outcome, hostile }: TestRun): ReportSource {
+export function makeRun({ operationCount, outcome, hostile }: TestRun): ReportSource & { readonly trace: readonly TraceEvent[] } {
   const lengthMs = Math.max(2000, (operationCount / 200) * 1000);
   const testFaults = faultsOf(lengthMs);
   const isViolation = outcome === 'violation';

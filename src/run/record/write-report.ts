@@ -22,13 +22,13 @@ import {
   type ExportFormat,
   type ExportSource,
   type ExportWindow,
-  type ReportData,
+  type ReportSource,
   renderReport,
   stepsOfFindings,
 } from '../../report/index.ts';
 import { openRun, type RunReader } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
-import { describeBugs, epochNameOf, liesOf, observationsOf, readOnlyOperations, workloadNamed } from '../plan/systems.ts';
+import { describeBugs, epochNameOf, liesOf, observationsOf, readOnlyOperations, tracedOf, workloadNamed } from '../plan/systems.ts';
 import { storedLogLines } from './log-times.ts';
 
 /** The report shows the end of each node's log, at most this much of it. */
@@ -44,7 +44,7 @@ interface ReportInput {
 
 /** Builds the page of a run from the contents of its folder. */
 export function buildReport(input: ReportInput): string {
-  return renderReport(collectRun(input));
+  return renderReport(collectReport(sourceOf(input)));
 }
 
 type Steps = Readonly<ReturnType<typeof stepsOfFindings>>;
@@ -73,7 +73,8 @@ function readSteps(run: RunVerdict | RunSummary): Steps {
     const reader = openRun(run.dir, parsePlan);
     const verdict = 'results' in run ? run : reader.verdict();
     if (verdict === undefined || !hasSteps(verdict)) return [];
-    return stepsOfFindings(collectRun({ plan: reader.plan, verdict, history: reader.history(), reader }));
+    const source = sourceOf({ plan: reader.plan, verdict, history: reader.history(), reader });
+    return stepsOfFindings(collectReport({ ...source, isForPage: false }));
   } catch {
     // The folder of a merged run may be on another machine. The verdict is still printed, with the checker's message.
     return [];
@@ -87,15 +88,16 @@ function hasSteps({ results }: RunVerdict): boolean {
   return (anomalyKindOf(finding) ?? transactionsOf(finding)) !== undefined;
 }
 
-function collectRun({ plan, verdict, history, reader }: ReportInput): ReportData {
+function sourceOf({ plan, verdict, history, reader }: ReportInput): ReportSource {
   const tails = reader.logs().map(({ node, path }) => ({ node, ...lastLines(path) }));
-  return collectReport({
+  return {
     plan,
     verdict,
     history,
     notes: reader.notes(),
     calls: reader.calls(),
-    trace: eventsOf(reader.trace()),
+    trace: reader.traceTexts(),
+    lacksTraces: lacksTraces(reader),
     observations: observationsOf(reader),
     epochName: epochNameOf(plan),
     lies: liesOf(plan),
@@ -103,7 +105,12 @@ function collectRun({ plan, verdict, history, reader }: ReportInput): ReportData
     logLines: storedLogLines(reader),
     logTails: Object.fromEntries(tails.map(({ node, lines }) => [node, lines])),
     cutLogs: tails.filter(({ isCut }) => isCut).map(({ node }) => node),
-  });
+  };
+}
+
+/** The traces of a run that has passed may have been deleted. */
+function lacksTraces(reader: RunReader): boolean {
+  return tracedOf(reader.plan) === true && reader.traces().size === 0;
 }
 
 function* eventsOf(trace: Iterable<TraceItem>): Generator<TraceEvent> {
@@ -144,6 +151,7 @@ export function* exportRun({ dir, format, window, warn }: ExportRequest): Genera
     observations: () => observationsOf(reader),
     epochName: epochNameOf(reader.plan),
     traces: new Map([...reader.traces()].map(([node, read]) => [node, () => eventsOf(read())])),
+    lacksTraces: lacksTraces(reader),
     ...(events === undefined ? {} : { eventLog: () => reader.events() ?? [] }),
   };
   yield* format.write(source, { warn, ...defined({ window }) });

@@ -1,7 +1,7 @@
 import type { FindingState } from '../../../../core/index.ts';
 import { describeState } from '../../../../findings/index.ts';
 import type { Explanation, Scene } from '../../../story/explanation.ts';
-import { epochText, type OperationRows, type Run, stateAt } from '../../../story/run.ts';
+import { epochText, isCompleteAt, type OperationRows, type Run, stateAt } from '../../../story/run.ts';
 import { ageText, describeCall, leadersAt } from '../../../story/story.ts';
 import { brief, describeStruck, formatSeconds, plural, readable } from '../../../words/index.ts';
 
@@ -10,12 +10,10 @@ const STATES_SHOWN_MAX = 4;
 
 /** Facts about this moment, as sentences that follow from the record alone. */
 export function factsOf(run: Run, atMs: number, scene: Scene | undefined, state?: FindingState): string[] {
-  return [
-    ...(scene === undefined ? [] : sceneFacts(run, scene)),
-    ...(state === undefined ? leaderFacts(run, atMs) : [`At that moment ${describeState(state, run.data.epochName)}.`]),
-    ...faultFacts(run, atMs),
-    ...nodeFacts(run, atMs),
-  ];
+  const ofScene = scene === undefined ? [] : sceneFacts(run, scene);
+  const ofState = state === undefined ? undefined : [`At that moment ${describeState(state, run.data.epochName)}.`];
+  if (!isCompleteAt(run, atMs)) return [...ofScene, ...(ofState ?? [])];
+  return [...ofScene, ...(ofState ?? leaderFacts(run, atMs)), ...faultFacts(run, atMs), ...nodeFacts(run, atMs)];
 }
 
 function sceneFacts(run: Run, { rows, ordered, states }: Scene): string[] {

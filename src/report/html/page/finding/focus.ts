@@ -1,7 +1,9 @@
 /** What the timeline shows of a finding: its time range, its moments, and the operation to pin. */
 import { defined, type Finding, type FindingState } from '../../../../core/index.ts';
 import { wrongAnswerOf } from '../../../../findings/index.ts';
+import { NEAR_MS } from '../../../data/index.ts';
 import { rowOf } from '../../../story/explanation.ts';
+import { hasManyFaults } from '../../../story/fault-groups.ts';
 import type { Run } from '../../../story/run.ts';
 import { anchorOf, linesOf, storyOf } from '../../../story/story.ts';
 import { centerOn, type Hit, type View } from '../timeline/layout.ts';
@@ -12,6 +14,8 @@ const WINDOW_MIN_MS = 600;
 const ROOM = 0.15;
 /** The view of the first finding includes its harm, unless that makes it longer than this. */
 const WITH_HARM_MAX_MS = 8000;
+/** In a long run, a finding that spans more time than this is shown around its moment only. */
+const LONG_RUN_VIEW_MAX_MS = 20_000;
 
 export interface Focus {
   readonly view?: View;
@@ -28,13 +32,20 @@ export function focusOf(run: Run, index: number): Focus {
   const harm = harmOf(run, index);
   const both = harm === undefined ? own : [...own, ...timesOf(run, harm)];
   const times = Math.max(...both) - Math.min(...both) <= WITH_HARM_MAX_MS ? both : own;
-  const fromMs = Math.min(...times);
-  const toMs = Math.max(...times);
+  const { fromMs, toMs } = spanOfTimes(run, times, momentMs);
   const roomMs = Math.max((toMs - fromMs) * ROOM, WINDOW_MIN_MS / 4);
   const view = centerOn((fromMs + toMs) / 2, Math.max(toMs - fromMs + 2 * roomMs, WINDOW_MIN_MS), run.data.endMs);
   const row = anchorOf(run, finding)?.row;
   const pinned = row === undefined ? undefined : ({ kind: 'operation', row, atMs: momentMs } as const);
   return { view, momentMs, ...defined({ pinned }) };
+}
+
+/** A finding of a long run may cite events that are minutes apart, and a view of them all would show none. */
+function spanOfTimes(run: Run, times: readonly number[], momentMs: number): View {
+  const [fromMs, toMs] = [Math.min(...times), Math.max(...times)];
+  const isLongRun = hasManyFaults(run) || run.data.operations.sampling !== undefined;
+  if (!isLongRun || toMs - fromMs <= LONG_RUN_VIEW_MAX_MS) return { fromMs, toMs };
+  return { fromMs: Math.max(fromMs, momentMs - NEAR_MS / 2), toMs: Math.min(toMs, momentMs + NEAR_MS / 2) };
 }
 
 /** Where the finding's flag stands: at the wrong answer, at the broken rule, or where an outage began. */

@@ -1,13 +1,13 @@
 import type { RefObject, VNode } from 'preact';
 import type { Span } from '../../../../core/index.ts';
-import type { FaultInterval } from '../../../data/index.ts';
+import { type FaultInterval, NEAR_MS } from '../../../data/index.ts';
 import { describeEffect } from '../../../story/effects.ts';
-import { groupFaults } from '../../../story/fault-groups.ts';
+import { type FaultSelection, groupFaults, hasManyFaults, notableFaults, originFinder } from '../../../story/fault-groups.ts';
 import { hasRoles, type Run } from '../../../story/run.ts';
 import { describeStruck, formatCount, formatMs, formatSeconds, nameFaultState, plural, readable, spaced } from '../../../words/index.ts';
 import { centerOn, type View } from '../timeline/layout.ts';
-import { serviceOf } from '../timeline/service.ts';
-import { type FaultFigures, faultFigures, limitsReached, messagesAffected, ruleFigures } from './figures.ts';
+import { FaultSummaryTable } from './fault-summary.tsx';
+import { describeKeyCount, type FaultFigures, faultFigures, limitsReached, messagesAffected, ruleFigures } from './figures.ts';
 import { Panel } from './frame.tsx';
 import { Facts } from './tree.tsx';
 
@@ -24,6 +24,7 @@ interface FaultsProps {
 export function Faults({ run, setView, timeline }: FaultsProps): VNode {
   const { faults } = run.data;
   const jump = (span: Span): void => showSpan({ run, setView, timeline }, span);
+  if (hasManyFaults(run)) return <ManyFaults run={run} jump={jump} />;
   return (
     <Panel id="faults" title="Faults and their effects" isWide>
       {faults.length === 0 ? <p class="none">The plan has no faults.</p> : null}
@@ -39,6 +40,46 @@ export function Faults({ run, setView, timeline }: FaultsProps): VNode {
   );
 }
 
+/** A row for each scenario, and only the faults that a reader is likely to look for. */
+function ManyFaults({ run, jump }: Omit<FaultTableProps, 'faults'>): VNode {
+  const { nearFirst, nearOthers, failed } = notableFaults(run);
+  const near = `causes, and faults within ${formatMs(NEAR_MS)}`;
+  return (
+    <Panel id="faults" title="Faults and their effects" isWide>
+      <p>
+        The run has {plural(run.data.verdict.faults.length, 'fault')}, which are counted here by scenario. Click a fault on the timeline to
+        see its effect; <code>verdict.json</code> lists them all.
+      </p>
+      <FaultSummaryTable run={run} />
+      <Selection title="Near finding 1" about={near} isOpen run={run} jump={jump} {...nearFirst} />
+      <Selection title="Near later findings" about={near} isOpen={false} run={run} jump={jump} {...nearOthers} />
+      <Selection title="Failed" about="they could not be injected" isOpen run={run} jump={jump} {...failed} />
+    </Panel>
+  );
+}
+
+interface SelectionProps extends FaultTableProps, FaultSelection {
+  readonly title: string;
+  readonly about: string;
+  readonly isOpen: boolean;
+}
+
+function Selection({ title, about, isOpen, run, faults, omitted, jump }: SelectionProps): VNode | null {
+  if (faults.length === 0) return null;
+  return (
+    <details class="fault-group" open={isOpen}>
+      <summary>
+        <b>{title}</b>{' '}
+        <span class="dim">
+          {plural(faults.length, 'fault')}: {about}
+          {omitted === 0 ? '' : `; ${formatCount(omitted)} more are not listed`}
+        </span>
+      </summary>
+      <FaultTable run={run} faults={faults} jump={jump} originOf={originFinder(run)} />
+    </details>
+  );
+}
+
 /** Zooms the timeline to the span, and scrolls to it. */
 export function showSpan({ run, setView, timeline }: FaultsProps, { fromMs, toMs }: Span): void {
   setView(centerOn((fromMs + toMs) / 2, (toMs - fromMs) * 1.6, run.data.endMs));
@@ -48,9 +89,11 @@ export function showSpan({ run, setView, timeline }: FaultsProps, { fromMs, toMs
 interface FaultTableProps extends Pick<RowProps, 'jump'> {
   readonly run: Run;
   readonly faults: readonly FaultInterval[];
+  /** Given if the faults are of several scenarios. */
+  readonly originOf?: (id: string) => string;
 }
 
-function FaultTable({ run, faults, jump }: FaultTableProps): VNode {
+function FaultTable({ run, faults, jump, originOf }: FaultTableProps): VNode {
   const figures = faultFigures(run);
   return (
     <table>
@@ -87,6 +130,7 @@ function FaultTable({ run, faults, jump }: FaultTableProps): VNode {
           <Row
             key={fault.id}
             fault={fault}
+            origin={originOf?.(fault.id)}
             epochName={run.data.epochName}
             figures={figures.size === 0 ? undefined : (figures.get(fault.id) ?? unmeasured)}
             jump={jump}
@@ -101,17 +145,19 @@ const unmeasured: FaultFigures = { longestGapMs: undefined, recoveryMs: undefine
 
 interface RowProps {
   readonly fault: FaultInterval;
+  readonly origin: string | undefined;
   readonly epochName: string;
   readonly figures: FaultFigures | undefined;
   readonly jump: (span: NonNullable<FaultInterval['span']>) => void;
 }
 
-function Row({ fault, epochName, figures, jump }: RowProps): VNode {
+function Row({ fault, origin, epochName, figures, jump }: RowProps): VNode {
   const { span, operations } = fault;
   return (
     <tr>
       <td>
         {readable(fault.label)} <span class="dim">{readable(fault.id)}</span>
+        {origin === undefined ? null : <div class="reason">{readable(origin)}</div>}
       </td>
       <td title={readable(fault.target.join(', '))}>{readable(describeStruck(fault))}</td>
       <td>
@@ -156,15 +202,16 @@ export function Coverage({ run }: { readonly run: Run }): VNode {
 function rowsOf(run: Run): (readonly [string, string])[] {
   const { faults, elections, endMs, operations } = run.data;
   const during = faults.reduce((sum, fault) => sum + fault.operations.ok, 0);
+  const keys = describeKeyCount(run);
   const affected = messagesAffected(run);
   const rules = ruleFigures(run);
   const idle = rules.idle.map((name) => readable(spaced(name)));
-  const gaps = serviceOf(run).unserved;
+  const gaps = run.data.service.unserved;
   const gapMs = gaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
   return [
     [
       'operations',
-      `${plural(operations.count, 'operation')}${operations.keys.length === 0 ? '' : ` of ${plural(operations.keys.length, 'key')}`}; ${formatCount(during)} succeeded while faults were active${faults.length > 1 ? ' (counted for each fault)' : ''}`,
+      `${plural(operations.count + operations.omitted, 'operation')}${keys === '' ? '' : ` of ${keys}`}; ${formatCount(during)} succeeded while faults were active${faults.length > 1 ? ' (counted for each fault)' : ''}`,
     ],
     ...(hasRoles(run)
       ? [

@@ -1,4 +1,5 @@
 import { drawnFaultsMax, type FaultReport, isJsonObject, type Json, type JsonObject } from '../../../../core/index.ts';
+import { ROLE_CHANGES_MAX } from '../../../data/index.ts';
 import type { Run } from '../../../story/run.ts';
 import {
   countFaultStates,
@@ -52,6 +53,17 @@ export function describeFaultCount(faults: readonly FaultReport[]): string {
   return `${describeEffectiveFaults(faults)}${missing === 0 ? '' : `, ${formatCount(missing)} failed`}`;
 }
 
+/** Empty if the operations have no keys. The keys of operations that are left out are not known. */
+export function describeKeyCount({ data: { operations } }: Run): string {
+  if (operations.keys.length === 0) return '';
+  return `${operations.omitted === 0 ? '' : 'at least '}${plural(operations.keys.length, 'key')}`;
+}
+
+/** `about 1 in 7`, or `about 80 %`. */
+export function describeShare(share: number): string {
+  return share > 0.2 ? `about ${Math.floor(share * 100)} %` : `about 1 in ${formatCount(Math.round(1 / share))}`;
+}
+
 /** Number of messages that faults cut, delayed, doubled or held, as counted by the faults. */
 export function messagesAffected({ data }: Run): number {
   return data.faults.reduce((sum, { effect }) => {
@@ -76,9 +88,10 @@ export function ruleFigures({ data }: Run): RuleFigures {
 
 /** Names and descriptions of everything left out because of the page's limits or by the schedule; empty for most runs. */
 export function limitsReached(run: Run): (readonly [string, string])[] {
-  const { operations, messages, omitted, nodes, plan, faults } = run.data;
-  const lastEndMs = Math.max(0, ...faults.map(({ span }) => span?.toMs ?? 0));
+  const { operations, messages, omitted, nodes, plan, faults, service, lacksTraces = false } = run.data;
+  const lastEndMs = faults.reduce((latestMs, { span }) => Math.max(latestMs, span?.toMs ?? 0), 0);
   const rows: (readonly [string, string, boolean])[] = [
+    ['no traces', "the run's folder has none, so the page shows no messages and no trace events", lacksTraces],
     [
       'not drawn',
       `${plural(messages.omitted, 'message')} away from findings: the report holds ${formatCount(messages.count)}`,
@@ -89,7 +102,12 @@ export function limitsReached(run: Run): (readonly [string, string])[] {
       'longer than 400 characters (keys: 160) are cut and end with their length; the history has the full texts',
       operations.values.some(isCut) || operations.keys.some(isCut),
     ],
-    ['left out', plural(operations.omitted, 'operation'), operations.omitted > 0],
+    ['left out', describeOmittedOperations(run), operations.omitted > 0],
+    [
+      'service gaps',
+      `${plural(service.omitted, 'period')} without a success left out: the report holds the first ${formatCount(service.quiet.length)}`,
+      service.omitted > 0,
+    ],
     [
       'texts',
       `${plural(operations.valuesOmitted, 'key or value', 'keys and values')} left out: the report holds no more`,
@@ -102,7 +120,7 @@ export function limitsReached(run: Run): (readonly [string, string])[] {
     ],
     [
       'roles',
-      `${plural(omitted.roleChanges, 'change')} of role or ${readable(run.data.epochName)} left out: after the first ${formatCount(longest(nodes))} of a node its last role seems to continue`,
+      `${plural(omitted.roleChanges, 'change')} of role or ${readable(run.data.epochName)} left out: after the first ${formatCount(ROLE_CHANGES_MAX)} of a node, only those near findings are shown`,
       omitted.roleChanges > 0,
     ],
     [
@@ -113,7 +131,7 @@ export function limitsReached(run: Run): (readonly [string, string])[] {
     ['nodes', `${plural(omitted.nodes, 'node')} left out: the report draws ${formatCount(nodes.length)}`, omitted.nodes > 0],
     [
       'fault events',
-      `${plural(omitted.faultEvents, 'begin or end', 'begins and ends')} of faults, phases and lags left out: the report holds no more`,
+      `${plural(omitted.faultEvents, 'begin or end', 'begins and ends')} of faults, deaths and lags left out: of the later ones, only those near findings are drawn and counted`,
       omitted.faultEvents > 0,
     ],
     [
@@ -125,8 +143,12 @@ export function limitsReached(run: Run): (readonly [string, string])[] {
   return rows.flatMap(([name, text, isReached]) => (isReached ? [[name, text] as const] : []));
 }
 
-function longest(nodes: Run['data']['nodes']): number {
-  return Math.max(0, ...nodes.map(({ roles }) => roles.length));
+function describeOmittedOperations({ data: { operations } }: Run): string {
+  const { omitted, sampling } = operations;
+  if (sampling === undefined) return plural(omitted, 'operation');
+  const share = describeShare(sampling.share);
+  const kept = sampling.complete.length === 0 ? `${share} of the run's operations` : `all near findings, and ${share} of the others`;
+  return `${plural(omitted, 'operation')}: the timeline and its filter have ${kept}. Its rates and latencies are estimates; the row "served" and the counts in tables are exact`;
 }
 
 function isCut(text: string): boolean {

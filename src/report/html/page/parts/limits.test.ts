@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { drawnFaultsMax, type TraceEvent } from '../../../../core/index.ts';
-import { LOG_LINES_MAX, TRACE_LINES_MAX } from '../../../data/collect.ts';
+import { LOG_LINES_MAX } from '../../../data/collect.ts';
 import { collectReport, type ReportSource } from '../../../data/index.ts';
 import { ROLE_CHANGES_MAX } from '../../../data/nodes.ts';
+import { TRACE_LINES_MAX } from '../../../data/trace-lines.ts';
 import { openRun } from '../../../story/run.ts';
 import { makeRun } from '../../../test-runs/index.ts';
 import { limitsReached } from './figures.ts';

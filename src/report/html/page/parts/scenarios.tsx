@@ -3,6 +3,7 @@ import type { ScenarioFigures, ScenarioResult, Span } from '../../../../core/ind
 import type { Run } from '../../../story/run.ts';
 import { formatMs, formatSeconds, groupBy, nameScenarioState, plural, readable } from '../../../words/index.ts';
 import type { View } from '../timeline/layout.ts';
+import { toneOf } from './fault-summary.tsx';
 import { showSpan } from './faults.tsx';
 import { Panel } from './frame.tsx';
 import { Prose } from './prose.tsx';
@@ -134,10 +135,4 @@ function Result({ result, hasFinding, jump }: Omit<ResultsProps, 'results'> & { 
       </div>
     </li>
   );
-}
-
-function toneOf({ state, didNotRecover }: ScenarioResult): string {
-  if (didNotRecover === true) return 'invalid';
-  if (state === 'tested') return 'valid';
-  return state === 'not-triggered' || state === 'no-time' ? 'unknown' : 'dim';
 }

@@ -30,7 +30,7 @@ import {
   titleOfChecker,
 } from '../../../words/index.ts';
 import { describeBlame } from '../finding/blame.ts';
-import { describeFaultCount, messagesAffected, remainingFigures, ruleFigures } from './figures.ts';
+import { describeFaultCount, describeKeyCount, messagesAffected, remainingFigures, ruleFigures } from './figures.ts';
 import { Banner, Chips, Panel } from './frame.tsx';
 import { readLanes } from './lanes.tsx';
 import { OverviewList } from './overview.tsx';
@@ -172,7 +172,7 @@ function coverage(run: Run): string[] {
     rules.count === 0 || run.data.plan.workload.invariants !== undefined
       ? ''
       : `${rules.exercised} of ${plural(rules.count, 'safety rule')} checked`,
-    operations.keys.length === 0 ? '' : plural(operations.keys.length, 'key'),
+    describeKeyCount(run),
     ...describeFigures(verdict.results),
     operations.omitted === 0 ? '' : `${formatCount(operations.omitted)} operations are not drawn`,
     lags.length === 0 ? '' : `Faultline stalled ${lags.length === 1 ? 'once' : plural(lags.length, 'time')}`,

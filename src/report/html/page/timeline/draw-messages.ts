@@ -2,7 +2,7 @@ import { firstIndex } from '../../../../core/index.ts';
 import { absent, type MessageOutcome, messageOutcomeCodes } from '../../../data/index.ts';
 import { type Run, roleAt } from '../../../story/run.ts';
 import { formatCount, formatSeconds, readable } from '../../../words/index.ts';
-import { label, type Stage, smallFont, type Theme, type View, xOf } from './layout.ts';
+import { label, noteOver, type Stage, smallFont, type Theme, type View, xOf } from './layout.ts';
 
 /**
  * Up to this many messages in view are drawn one by one. Beyond it only messages affected by faults or lost are marked, at their senders.
@@ -151,16 +151,6 @@ function drawMarks(stage: Stage, first: number, end: number): void {
     context.fillStyle = code === messageOutcomeCodes.lost ? theme.red : theme.info;
     context.fillRect(x, yOfNode(stage, Math.floor(pixel / 100_000)) - MARK_HEIGHT / 2, 1, MARK_HEIGHT);
   }
-}
-
-function noteOver(stage: Stage, text: string, y: number): void {
-  const { context, layout, theme } = stage;
-  context.font = smallFont;
-  const width = context.measureText(text).width;
-  const x = layout.plotLeft + layout.plotWidth - width - 6;
-  context.fillStyle = theme.panel;
-  context.fillRect(x - 3, y - 7, width + 6, 13);
-  label(stage, text, x, y, theme.dim, smallFont);
 }
 
 /** Colour by the role of the sender: leader, ordinary role, or another role. */

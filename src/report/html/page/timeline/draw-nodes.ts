@@ -4,7 +4,6 @@ import { epochText, hasRoles, type Run, readyMs, restartsOf, valueAt } from '../
 import { formatCount, formatMs, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
 import { hatch, label, labelWithin, type Stage, smallFont, spanOf, type Theme, type View, xOf } from './layout.ts';
-import { serviceOf } from './service.ts';
 
 const RESTART_WIDTH_MIN = 4;
 
@@ -40,7 +39,7 @@ function drawRoles(stage: Stage, { roles }: NodeTimeline, y: number, height: num
   for (let i = first; i < roles.length; i += 1) {
     const change = roles[i];
     if (change === undefined || change.atMs > view.toMs) break;
-    const seen = spanOf(stage, change.atMs, roles[i + 1]?.atMs ?? run.data.endMs);
+    const seen = spanOf(stage, change.atMs, change.untilMs ?? roles[i + 1]?.atMs ?? run.data.endMs);
     if (seen === undefined) continue;
     context.fillStyle = colorOf(change, ordinary, theme);
     const gap = seen.width > 3 && change.role !== roles[i + 1]?.role ? 1 : 0;
@@ -256,8 +255,9 @@ export function drawService(stage: Stage): void {
     context.globalAlpha = 1;
     return seen;
   };
-  paintOver(run.columns.startMs[0] ?? 0, run.columns.startMs.at(-1) ?? 0, theme.green, 0.4);
-  const { quiet, unserved } = serviceOf(run);
+  const { calls, quiet, unserved, omitted } = run.data.service;
+  const knownUntilMs = omitted === 0 ? calls.toMs : (quiet.at(-1)?.toMs ?? 0);
+  paintOver(calls.fromMs, knownUntilMs, theme.green, 0.4);
   for (const { fromMs, toMs } of quiet) paintOver(fromMs, toMs, theme.panel, 1);
   for (const { fromMs, toMs } of unserved) {
     const seen = paintOver(fromMs, toMs, theme.red, 0.75);

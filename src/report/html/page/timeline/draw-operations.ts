@@ -1,6 +1,7 @@
-import { type Run, shades } from '../../../story/run.ts';
+import { type Run, shades, weightAt } from '../../../story/run.ts';
 import { formatCount, formatMs, formatNumber } from '../../../words/index.ts';
-import { label, labelWithin, monoFont, paint, pixelOf, type Stage, shadeColors, smallFont, spanOf, xOf } from './layout.ts';
+import { describeShare } from '../parts/figures.ts';
+import { label, labelWithin, monoFont, noteOver, paint, pixelOf, type Stage, shadeColors, smallFont, spanOf, xOf } from './layout.ts';
 
 /** Up to this many operations in view are drawn one by one; more are combined by pixel. */
 const SINGLE_MAX = 1500;
@@ -17,6 +18,17 @@ export function drawOperations(stage: Stage): void {
   if (stage.rows.length <= SINGLE_MAX) drawSingle(stage);
   else drawBinned(stage);
   drawPinned(stage);
+  const share = shareInView(stage);
+  if (share === 1) return;
+  const where = run.findings.length === 0 ? '' : 'away from findings, ';
+  noteOver(stage, `${where}${describeShare(share)} of the operations are drawn`, top + layout.panels.clients.height - 6);
+}
+
+/** The smallest share of the operations that the page has at any time in view. */
+function shareInView({ run, view }: Stage): number {
+  const { sampling } = run.data.operations;
+  if (sampling === undefined) return 1;
+  return sampling.complete.some(({ fromMs, toMs }) => fromMs <= view.fromMs && view.toMs <= toMs) ? 1 : sampling.share;
 }
 
 function drawSingle(stage: Stage): void {
@@ -274,7 +286,10 @@ const bucketSteps: readonly number[] = [1, 2, 5, 10];
 export function drawRate(stage: Stage): void {
   const { layout, run, theme, view, context } = stage;
   const { top, height } = layout.panels.rate;
-  const bucketMs = bucketOf(((view.toMs - view.fromMs) / layout.plotWidth) * BUCKET_WIDTH_MIN);
+  // A sample needs longer buckets for as many operations.
+  const bucketMs = bucketOf(
+    Math.max(((view.toMs - view.fromMs) / layout.plotWidth) * BUCKET_WIDTH_MIN, BUCKET_MIN_MS / shareInView(stage)),
+  );
   const first = Math.floor(view.fromMs / bucketMs);
   const count = Math.ceil(view.toMs / bucketMs) - first + 1;
   const ok = new Float64Array(count);
@@ -285,7 +300,7 @@ export function drawRate(stage: Stage): void {
     if (shade === shades.open || shade === shades.no) continue;
     const bucket = Math.floor((endMs[row] ?? 0) / bucketMs) - first;
     const series = shade === shades.ok ? ok : others;
-    if (bucket >= 0 && bucket < count) series[bucket] = (series[bucket] ?? 0) + 1000 / bucketMs;
+    if (bucket >= 0 && bucket < count) series[bucket] = (series[bucket] ?? 0) + (1000 * weightAt(run, run.startMs(row))) / bucketMs;
   }
   const highest = scaleTop([...ok, ...others]);
   label(stage, 'rate', 0, top + height / 2);
@@ -315,9 +330,8 @@ function scaleTop(rates: readonly number[]): number {
 
 /** A round duration that is wide enough to be visible as a step. */
 function bucketOf(leastMs: number): number {
-  const least = Math.max(leastMs, BUCKET_MIN_MS);
-  const power = 10 ** Math.floor(Math.log10(least));
-  return power * (bucketSteps.find((step) => step * power >= least) ?? 10);
+  const power = 10 ** Math.floor(Math.log10(leastMs));
+  return power * (bucketSteps.find((step) => step * power >= leastMs) ?? 10);
 }
 
 function steps(stage: Stage, series: Float64Array, first: number, bucketMs: number, highest: number, color: string, filled: boolean): void {

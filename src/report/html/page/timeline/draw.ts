@@ -15,6 +15,10 @@ import { placeLabels } from './place-labels.ts';
 const TICK_WIDTH = 90;
 const FLAG_WIDTH = 20;
 const CAUSE_WIDTH_MIN = 4;
+/** With more faults in view, their shades would add up and darken all panels, so none are drawn. */
+const BANDS_MAX = 500;
+/** No label fits into less room. Most faults of a long run have less, and measuring their texts would slow down each picture. */
+const LABEL_WIDTH_MIN = 10;
 
 /** Draws all panels: first the shading behind them, then each panel, then the marks on top. */
 export function draw(base: Omit<Stage, 'rows'>, filter: Filter | undefined, current: number): void {
@@ -63,13 +67,11 @@ function drawBands(stage: Stage): void {
   const { context, layout, theme, run } = stage;
   const { faults } = layout.panels;
   const top = faults.top + faults.height;
-  for (const { span, state } of run.data.faults) {
-    if (span === undefined || state === 'missing' || state === 'merged') continue;
-    const seen = spanOf(stage, span.fromMs, span.toMs);
-    if (seen === undefined) continue;
-    context.fillStyle = theme.band;
-    context.fillRect(seen.x, top, seen.width, layout.height - top);
-  }
+  const bands = run.data.faults.flatMap(({ span, state }) =>
+    span === undefined || state === 'missing' || state === 'merged' ? [] : (spanOf(stage, span.fromMs, span.toMs) ?? []),
+  );
+  context.fillStyle = theme.band;
+  if (bands.length <= BANDS_MAX) for (const { x, width } of bands) context.fillRect(x, top, width, layout.height - top);
   for (const { fromMs, toMs } of run.data.lags) {
     const seen = spanOf(stage, fromMs, toMs);
     if (seen === undefined) continue;
@@ -153,19 +155,19 @@ function drawFaults(stage: Stage, current: number): void {
       context.strokeRect(seen.x, y, Math.max(CAUSE_WIDTH_MIN, seen.width), lane - 3);
       context.lineWidth = 1;
     }
-    drawLabel(stage, i, row, seen, y + lane / 2 - 1);
+    drawLabel(stage, i, seen, y + lane / 2 - 1);
   }
 }
 
 /** The label is inside the bar if it fits, else beside the bar if there is room, else shortened. */
-function drawLabel(stage: Stage, fault: number, lane: number, bar: { readonly x: number; readonly width: number }, y: number): void {
+function drawLabel(stage: Stage, fault: number, bar: { readonly x: number; readonly width: number }, y: number): void {
   const { context, run, theme } = stage;
   const found = run.data.faults[fault];
-  if (found === undefined) return;
+  const room = nextInLane(stage, fault) - bar.x - bar.width - 10;
+  if (found === undefined || Math.max(room, bar.width) < LABEL_WIDTH_MIN) return;
   const text = `${readable(found.name)}  ${readable(describeStruck(found))}`;
   context.font = smallFont;
   const needed = context.measureText(text).width;
-  const room = nextInLane(stage, fault, lane) - bar.x - bar.width - 10;
   if (needed + 8 <= bar.width) labelWithin(stage, text, bar.x + 5, y, needed + 1, theme.ink);
   else if (needed <= room) labelWithin(stage, text, bar.x + bar.width + 4, y, room, theme.ink);
   else if (context.measureText(found.kind).width + 8 <= bar.width) labelWithin(stage, text, bar.x + 5, y, bar.width - 8, theme.ink);
@@ -173,15 +175,10 @@ function drawLabel(stage: Stage, fault: number, lane: number, bar: { readonly x:
 }
 
 /** Start of the next fault in the lane: a label beside a short bar may extend up to there. */
-function nextInLane(stage: Stage, fault: number, lane: number): number {
-  const { layout, run } = stage;
-  const fromMs = run.data.faults[fault]?.span?.fromMs ?? 0;
-  let next = layout.plotLeft + layout.plotWidth;
-  for (const [i, { span }] of run.data.faults.entries()) {
-    if (i === fault || layout.faultLanes[i] !== lane || span === undefined || span.fromMs < fromMs) continue;
-    next = Math.min(next, Math.max(xOf(stage, span.fromMs), layout.plotLeft));
-  }
-  return next;
+function nextInLane(stage: Stage, fault: number): number {
+  const { plotLeft, plotWidth, nextFaultMs } = stage.layout;
+  const nextMs = nextFaultMs[fault];
+  return nextMs === undefined ? plotLeft + plotWidth : Math.min(plotLeft + plotWidth, Math.max(xOf(stage, nextMs), plotLeft));
 }
 
 const MARK_RADIUS = 4;

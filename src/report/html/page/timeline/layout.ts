@@ -36,6 +36,8 @@ export interface Layout {
   readonly panels: Readonly<Record<PanelName, Panel>>;
   /** The lane of each fault of the run, by index; undefined for a fault that never began. */
   readonly faultLanes: readonly (number | undefined)[];
+  /** When the next fault in the same lane begins, by index; undefined for the last one of a lane. */
+  readonly nextFaultMs: readonly (number | undefined)[];
   readonly scenarioBars: readonly ScenarioBar[];
 }
 
@@ -79,7 +81,7 @@ export type Hit =
 
 export function layoutFor(run: Run, width: number): Layout {
   const { data, laneCount } = run;
-  const { lanes: faultLanes, count: faultLaneCount } = packSpans(data.faults, FAULT_LANES_MAX);
+  const { lanes: faultLanes, nextMs: nextFaultMs, count: faultLaneCount } = packSpans(data.faults, FAULT_LANES_MAX);
   const attempts = (data.verdict.scenarios ?? []).flatMap((result) => result.spans.map((span) => ({ result, span })));
   const scenarios = packSpans(attempts, SCENARIO_LANES_MAX);
   const clientLane = Math.min(Math.max(CLIENTS_HEIGHT / Math.max(1, laneCount), CLIENT_HEIGHT_MIN), CLIENT_HEIGHT_MAX);
@@ -119,15 +121,23 @@ export function layoutFor(run: Run, width: number): Layout {
     plotWidth: Math.max(50, width - GUTTER - RIGHT_PAD),
     panels: panels as Record<PanelName, Panel>,
     faultLanes,
+    nextFaultMs,
     scenarioBars: attempts.map((attempt, i) => ({ ...attempt, lane: scenarios.lanes[i] ?? 0 })),
   };
 }
 
+interface Packing {
+  /** By item: its lane, and when the next item in that lane begins. */
+  readonly lanes: readonly (number | undefined)[];
+  readonly nextMs: readonly (number | undefined)[];
+  /** Number of lanes. */
+  readonly count: number;
+}
+
 /** Items that overlap in time get separate lanes; when no lane is left, the last is shared. */
-function packSpans(
-  items: readonly { readonly span?: Span }[],
-  lanesMax: number,
-): { readonly lanes: readonly (number | undefined)[]; readonly count: number } {
+function packSpans(items: readonly { readonly span?: Span }[], lanesMax: number): Packing {
+  const lastInLane: number[] = [];
+  const nextMs: (number | undefined)[] = items.map(() => undefined);
   const freeFrom: number[] = [];
   const lanes: (number | undefined)[] = items.map(() => undefined);
   const order = items.flatMap(({ span }, i) => (span === undefined ? [] : [{ i, span }])).sort((a, b) => a.span.fromMs - b.span.fromMs);
@@ -136,8 +146,11 @@ function packSpans(
     const lane = free >= 0 ? free : Math.min(freeFrom.length, lanesMax - 1);
     freeFrom[lane] = Math.max(freeFrom[lane] ?? 0, span.toMs);
     lanes[i] = lane;
+    const previous = lastInLane[lane];
+    if (previous !== undefined) nextMs[previous] = span.fromMs;
+    lastInLane[lane] = i;
   }
-  return { lanes, count: freeFrom.length };
+  return { lanes, nextMs, count: freeFrom.length };
 }
 
 /** The time range that is drawn. Always within the run, never shorter than `SPAN_MIN_MS`. */
@@ -224,6 +237,17 @@ export function spanOf(stage: Stage, fromMs: number, toMs: number): { readonly x
   return { x: left, width: Math.max(1, right - left) };
 }
 
+/** A remark at the right edge of a panel. */
+export function noteOver(stage: Stage, text: string, y: number): void {
+  const { context, layout, theme } = stage;
+  context.font = smallFont;
+  const width = context.measureText(text).width;
+  const x = layout.plotLeft + layout.plotWidth - width - 6;
+  context.fillStyle = theme.panel;
+  context.fillRect(x - 3, y - 7, width + 6, 13);
+  label(stage, text, x, y, theme.dim, smallFont);
+}
+
 export function label(stage: Stage, text: string, x: number, y: number, color: string = stage.theme.dim, font: string = sansFont): void {
   const { context } = stage;
   context.font = font;
@@ -241,6 +265,7 @@ export function labelWithin(
   color: string,
   font: string = smallFont,
 ): void {
+  if (width <= 0) return;
   const { context } = stage;
   context.font = font;
   let shown = text;

@@ -59,7 +59,7 @@ export function MomentPanel({ run, atMs, current, select, step }: MomentProps): 
             <div>
               {nodeLines.map((lines) =>
                 lines.node === node.node ? (
-                  <Lines key={lines.source} lines={lines} atMs={atMs} linesMax={isLarge ? MANY_LINES : FEW_LINES} />
+                  <Lines key={lines.source} run={run} lines={lines} atMs={atMs} linesMax={isLarge ? MANY_LINES : FEW_LINES} />
                 ) : null,
               )}
             </div>
@@ -69,6 +69,7 @@ export function MomentPanel({ run, atMs, current, select, step }: MomentProps): 
       {isLarge && nodeLines.some(({ source }) => source === 'trace') ? (
         <p class="caption">Of a trace, the events send, receive, persist and apply are left out.</p>
       ) : null}
+      {run.data.lacksTraces === true ? <p class="caption">The run's folder has no traces, so there are no trace events to show.</p> : null}
       {hasUntimedLogs ? <p class="caption">This run stored no times for its log lines. The end of the page has the last ones.</p> : null}
     </section>
   );
@@ -92,16 +93,25 @@ function Status({ run, node, atMs, hasCommits }: StatusProps): VNode {
   );
 }
 
-function Lines({ lines, atMs, linesMax }: { readonly lines: NodeLines; readonly atMs: number; readonly linesMax: number }): VNode {
+interface LinesProps {
+  readonly run: Run;
+  readonly lines: NodeLines;
+  readonly atMs: number;
+  readonly linesMax: number;
+}
+
+function Lines({ run, lines, atMs, linesMax }: LinesProps): VNode {
   const shown = linesUntil(lines, atMs, linesMax);
   const noun = lines.source === 'log' ? 'log line' : 'trace event';
+  // The traces of a run that has passed may be deleted after its page is written.
+  const place = lines.source === 'trace' && run.data.verdict.outcome === 'pass' ? 'not in this page' : "only in the run's folder";
   return (
     <ol class="moment-lines">
       {shown.length === 0 ? <li class="dim">no {noun} yet</li> : null}
       {shown.map((line, i) =>
         'omitted' in line ? (
           <li key={i} class="dim">
-            ⋮ {plural(line.omitted, noun)} only in the run's folder
+            ⋮ {plural(line.omitted, noun)} {place}
           </li>
         ) : (
           <li key={i}>

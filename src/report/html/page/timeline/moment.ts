@@ -19,10 +19,10 @@ export function describeCondition(run: Run, node: NodeTimeline, atMs: Ms): strin
 
 function describeRole(run: Run, node: NodeTimeline, atMs: Ms): string {
   const role = roleAt(node, atMs + ROUNDING_MS);
-  if (role === undefined) return 'no role reported yet';
+  if (role === undefined)
+    return atMs > (node.roles[0]?.atMs ?? Number.POSITIVE_INFINITY) ? 'role not in this page' : 'no role reported yet';
   const ageMs = roleAgeMs(node, atMs + ROUNDING_MS);
   const text = `${readable(role.role)}${epochText(run, role.epoch, ' in ')}`;
-  if (role === node.roles.at(-1) && node.hasMoreRoles === true) return 'role not in this page';
   if (ageMs === undefined) return text;
   const restart = hasStoppedBetween(run, node, atMs - ageMs, atMs) ? ', before its restart' : '';
   return `${text} (polled ${formatMs(ageMs)} earlier${restart})`;

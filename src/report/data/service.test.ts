@@ -1,9 +1,7 @@
 import { expect, it } from 'vitest';
-import type { HistoryEvent } from '../../../../core/index.ts';
-import { collectReport } from '../../../data/index.ts';
-import { openRun } from '../../../story/run.ts';
-import { makeRun } from '../../../test-runs/index.ts';
-import { serviceOf } from './service.ts';
+import type { HistoryEvent } from '../../core/index.ts';
+import { makeRun } from '../test-runs/index.ts';
+import { collectReport } from './index.ts';
 
 const base = makeRun({ operationCount: 10, outcome: 'pass' });
 
@@ -18,7 +16,8 @@ function serviceUnder(operations: readonly (readonly [fromMs: number, toMs: numb
     ({ ms, ...event }, index) => ({ index, time: ms * 1e6, f: 'get', key: 'k', value: null, ...event }) as HistoryEvent,
   );
   const plan = { ...base.plan, load: { ...base.plan.load, concurrency: operations.length } };
-  return serviceOf(openRun(collectReport({ ...base, plan, history, trace: [], monotonicStartMs: 0 })));
+  const { quiet, unserved } = collectReport({ ...base, plan, history, trace: [], monotonicStartMs: 0 }).service;
+  return { quiet, unserved };
 }
 
 it('clients are unserved from the first call that waits until an operation succeeds', () => {
