@@ -227,15 +227,21 @@ const MESSAGE_US = 1;
 function* nodeTracks(source: ExportSource, options: ExportOptions): Generator<ChromeEvent> {
   yield* processNamed(processes.nodes, 'nodes');
   const downs = downsOf(source);
-  const nodes = new Map([...source.traces.keys()].map((node, i) => [node, new NodeTracks(i, downs.get(node) ?? [])]));
+  if (source.lacksTraces === true) options.warn(`${source.name}: the run's folder has no traces, so the file has no messages`);
+  const names = source.lacksTraces === true ? source.plan.system.nodes : [...source.traces.keys()];
+  const nodes = new Map(names.map((node, i) => [node, new NodeTracks(i, downs.get(node) ?? [])]));
   for (const [node, { role, sends, receives }] of nodes) {
     yield* threadNamed(role, node);
+    if (source.lacksTraces === true) continue;
     yield* threadNamed(sends, `${node} sends`);
     yield* threadNamed(receives, `${node} receives`);
   }
-  for (const observation of source.observations()) yield* nodes.get(observation.node)?.observe(observation, source.epochName) ?? [];
-  const flows = new Flows();
   let lastUs = 0;
+  for (const observation of source.observations()) {
+    if (source.lacksTraces === true) lastUs = Math.max(lastUs, observation.atMs * 1000);
+    yield* nodes.get(observation.node)?.observe(observation, source.epochName) ?? [];
+  }
+  const flows = new Flows();
   for (const step of nodeSteps(source, options)) {
     const tracks = nodes.get(step.node);
     if (tracks === undefined) continue;

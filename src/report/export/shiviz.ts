@@ -1,4 +1,4 @@
-import { getOrInsert, type NodeId } from '../../core/index.ts';
+import { badInput, getOrInsert, type NodeId } from '../../core/index.ts';
 import { brief, formatCount, readable } from '../words/index.ts';
 import { contentOf, type ExportOptions, type ExportSource, isInside, type NodeStep, nodeSteps, type SentMessage } from './export-source.ts';
 
@@ -12,6 +12,10 @@ import { contentOf, type ExportOptions, type ExportSource, isInside, type NodeSt
  * few thousand events: `--from` and `--to` select a part, and clocks then count from its beginning.
  */
 export function* writeShiviz(source: ExportSource, options: ExportOptions): Generator<string> {
+  if (source.lacksTraces === true) {
+    const advice = 'Run it again and keep its traces, or export another format.';
+    throw badInput('traces-missing', `Expected the traces of ${source.name} for ShiViz, got a folder without them. ${advice}`);
+  }
   yield `${header}\n\n`;
   const clocks = new Clocks();
   let count = 0;
