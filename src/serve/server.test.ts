@@ -53,6 +53,14 @@ async function isFree({ url }: ResultsServer): Promise<boolean> {
   );
 }
 
+it('counts all faults of a long run, although it lists only the first', async () => {
+  const faults = Array.from({ length: 1200 }, (_, i) => ({ id: `f${i}`, kind: 'kill', target: ['n1'], state: 'in-force' }));
+  const verdict = { format: 1, outcome: 'pass', results: {}, faults };
+  writeFileSync(join(root, 'smoke', '20261121T063725.123Z-7', 'verdict.json'), JSON.stringify(verdict));
+  const response = await fetch(new URL(run, (await serve({ connectionsMax: 10 })).url));
+  expect(await response.text()).toMatch(/1,200 faults.*1140 more are in verdict\.json/s);
+});
+
 it('serves a log at the relative address that the report links to', async () => {
   const logs = join(root, 'smoke', '20261121T063725.123Z-7', 'logs');
   mkdirSync(logs);

@@ -103,7 +103,7 @@ const faultColumns: readonly Column<ShownVerdict['faults'][number]>[] = [
   { title: 'state', cell: ({ state }) => <span class={faultColours.get(state)}>{state === 'in-force' ? 'active' : state}</span> },
 ];
 
-function results({ findings, checkers, faults, latency }: ShownVerdict): VNode {
+function results({ findings, checkers, faults, faultCount, latency }: ShownVerdict): VNode {
   return (
     <>
       {findings.length > 0 && <h2>{plural(findings.length, 'finding')}</h2>}
@@ -118,9 +118,9 @@ function results({ findings, checkers, faults, latency }: ShownVerdict): VNode {
         </Panel>
       </div>
       {faults.length > 0 && (
-        <Panel id="faults" title={plural(faults.length, 'fault')} isWide>
+        <Panel id="faults" title={plural(faultCount, 'fault')} isWide>
           <Table rows={faults.slice(0, FAULTS_SHOWN_MAX)} columns={faultColumns} />
-          <More count={faults.length - FAULTS_SHOWN_MAX}>{faults.length - FAULTS_SHOWN_MAX} more are in the report.</More>
+          <More count={faultCount - FAULTS_SHOWN_MAX}>{faultCount - FAULTS_SHOWN_MAX} more are in verdict.json.</More>
         </Panel>
       )}
     </>

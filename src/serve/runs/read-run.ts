@@ -41,6 +41,8 @@ export interface ShownVerdict {
   readonly checkers: readonly { readonly name: string; readonly verdict: string; readonly reason?: string }[];
   readonly findings: readonly ShownFinding[];
   readonly faults: readonly { readonly id: string; readonly kind: string; readonly target: readonly string[]; readonly state: string }[];
+  /** With those that `faults` leaves out. */
+  readonly faultCount: number;
   readonly latency: readonly Latency[];
   readonly okDuringFaults?: number;
   readonly longestGapMs?: number;
@@ -97,6 +99,7 @@ function shownOf(value: JsonObject, outcome: Outcome): ShownVerdict {
     checkers: checkersOf(results),
     findings: findingsOf(results),
     faults: faultsOf(value['faults']),
+    faultCount: listAt(value, 'faults').length,
     latency: latencyOf(objectAt(performance, 'latency')),
     ...defined({ okDuringFaults, longestGapMs: gapMs, downtimeMs }),
   };
