@@ -1,11 +1,15 @@
 import { defined, Elections, faultKindOf, type NodeId, type NodeObservation, type Plan, roundMs } from '../../core/index.ts';
 import { stepFinder } from './faults.ts';
-import { overlapsAny } from './near-findings.ts';
+import { isWithinAny, overlapsAny } from './near-findings.ts';
 import type { DeathMark, FaultInterval, IndexSeries, NodeStateSpan, NodeTimeline, RoleChange, Span } from './report-data.ts';
 
 /** Of a node's further roles, only those that it had near findings are kept. */
 export const ROLE_CHANGES_MAX = 10_000;
 const SERIES_POINTS_MAX = 2000;
+/** A series whose points are further apart than this gets more of them near findings: at most this many, this far apart. */
+const COARSE_SPACING_MS = 250;
+const NEAR_POINTS_MAX = 2000;
+const NEAR_SPACING_MS = 20;
 const BOOTS_MAX = 10_000;
 /** Events up to this long after a node's recorded death still belong to the boot that died. */
 const LATE_EVENTS_MS = 50;
@@ -29,10 +33,10 @@ export class NodeCollector {
   readonly #bootsByNumber = new Map<number, Boot>();
   /** For a node without a trace: when each boot first told its status. */
   readonly #firstStatusMs = new Map<number, number>();
-  readonly #committed = new StepSeries();
-  readonly #applied = new StepSeries();
+  readonly #committed: StepSeries;
+  readonly #applied: StepSeries;
   /** Only its times are used. */
-  readonly #polls = new StepSeries();
+  readonly #polls: StepSeries;
   readonly #elections = new Elections();
   #eventCount = 0;
   #boot = 0;
@@ -46,6 +50,9 @@ export class NodeCollector {
   constructor(node: NodeId, near: readonly Span[] = []) {
     this.node = node;
     this.#near = near;
+    this.#committed = new StepSeries(near);
+    this.#applied = new StepSeries(near);
+    this.#polls = new StepSeries(near);
   }
 
   /** Takes the boot and the time of each trace event. */
@@ -162,9 +169,16 @@ class StepSeries {
   #spacingMs = 0;
   #pending: { atMs: number; value: number } | undefined;
   #hasPolls = false;
+  readonly #near: readonly Span[];
+  readonly #nearPoints: { readonly atMs: number; readonly value: number }[] = [];
+
+  constructor(near: readonly Span[]) {
+    this.#near = near;
+  }
 
   add(atMs: number, value: number, isPolled: boolean): void {
     if (isPolled) this.#hasPolls = true;
+    this.#keepIfNear(atMs, value);
     const lastMs = this.#atMs.at(-1);
     if (lastMs !== undefined && atMs - lastMs < this.#spacingMs) {
       this.#pending = { atMs, value };
@@ -176,7 +190,21 @@ class StepSeries {
   finish(): IndexSeries {
     if (this.#pending !== undefined) this.#push(this.#pending.atMs, this.#pending.value);
     const isSampled = this.#hasPolls || this.#spacingMs > 0;
+    if (this.#spacingMs > COARSE_SPACING_MS) this.#mergeNearPoints();
     return { atMs: this.#atMs, value: this.#value, ...(isSampled && { isSampled }) };
+  }
+
+  #keepIfNear(atMs: number, value: number): void {
+    if (this.#nearPoints.length >= NEAR_POINTS_MAX || !isWithinAny(atMs, this.#near)) return;
+    const last = this.#nearPoints.at(-1);
+    if (last === undefined || atMs - last.atMs >= NEAR_SPACING_MS) this.#nearPoints.push({ atMs: roundMs(atMs), value });
+  }
+
+  #mergeNearPoints(): void {
+    const sampled = this.#atMs.map((atMs, i) => ({ atMs, value: this.#value[i] ?? 0 }));
+    const points = [...this.#nearPoints, ...sampled].sort((a, b) => a.atMs - b.atMs);
+    this.#atMs = points.map(({ atMs }) => atMs);
+    this.#value = points.map(({ value }) => value);
   }
 
   #push(atMs: number, value: number): void {

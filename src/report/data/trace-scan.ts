@@ -24,9 +24,9 @@ export function scanOf(trace: Iterable<TraceEvent> | TraceTexts): TraceScan {
       for (const [node, read] of trace) scanNode(node, read(), visit, kinds);
     };
   }
-  const events = Array.from(trace, fromParsed);
+  const events = [...trace];
   return (visit) => {
-    for (const event of events) visit(event);
+    for (const event of events) visit(fromParsed(event));
   };
 }
 
