@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, closeSync, mkdirSync, openSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import {
   badInput,
@@ -9,7 +9,6 @@ import {
   getOrInsert,
   type HistoryEvent,
   type JsonObject,
-  type Ms,
   messageOf,
   type NodeId,
   type NodeObservation,
@@ -21,7 +20,9 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { describeThisProcess, latestLink, orUnwritable, runFiles, runName, writeAll, writeAtomically } from './files.ts';
+import { GatheredFile } from './gathered-file.ts';
 import { removeRuns } from './list-runs.ts';
+import { ObservationFile } from './observation-file.ts';
 import type { LogTime } from './open-run.ts';
 
 /** Maximum number of runs of one plan and seed that begin in the same millisecond. */
@@ -127,11 +128,6 @@ export function pointLatest(root: string, dir: string): string | undefined {
   }
 }
 
-/** Maximum number of lines of a simulated run that are buffered before they are written. */
-const GATHERED_LINES_MAX = 10_000;
-/** Maximum age of a buffered observation: a live view reads the file. */
-const OBSERVATION_AGE_MAX_MS: Ms = 250;
-
 /** Writes one run while it happens. Every method that writes throws `results-unwritable` (255) if it fails. */
 export interface RunWriter {
   /** Absolute path. */
@@ -171,20 +167,14 @@ function openRunWriter(dir: string, runId: string): RunWriter {
   const traces = new Map<NodeId, GatheredFile>();
   const logs = new Map<NodeId, GatheredFile>();
   const events = new GatheredFile(join(dir, runFiles.events));
-  const observations = new GatheredFile(join(dir, runFiles.observations));
-  let observationsWrittenAtMs = 0;
+  const observations = new ObservationFile(join(dir, runFiles.observations));
   return {
     dir,
     runId,
     warnings: [],
     history: (event) => history.append(event),
     note: (note) => notes.append(note),
-    observation(observation) {
-      observations.add(JSON.stringify(observation));
-      if (observation.role === undefined && observation.atMs < observationsWrittenAtMs + OBSERVATION_AGE_MAX_MS) return;
-      observations.flush();
-      observationsWrittenAtMs = observation.atMs;
-    },
+    observation: (observation) => observations.add(observation),
     trace(event) {
       const file = getOrInsert(traces, event.node, () => new GatheredFile(join(dir, runFiles.trace, `${event.node}.jsonl`)));
       file.add(JSON.stringify(event));
@@ -242,35 +232,6 @@ function openLines(path: string): Lines {
       closeSync(fd);
     },
   };
-}
-
-/** A file whose lines come in large numbers: they are buffered and written in blocks. The file exists once it has a line. */
-class GatheredFile {
-  readonly #path: string;
-  #lines: string[] = [];
-  #failure: FaultlineError | undefined;
-
-  constructor(path: string) {
-    this.#path = path;
-  }
-
-  add(line: string): void {
-    this.#lines.push(line);
-    if (this.#lines.length >= GATHERED_LINES_MAX) this.flush();
-  }
-
-  flush(): void {
-    if (this.#failure !== undefined) throw this.#failure;
-    if (this.#lines.length === 0) return;
-    const text = `${this.#lines.join('\n')}\n`;
-    this.#lines = [];
-    try {
-      orUnwritable(this.#path, () => appendFileSync(this.#path, text));
-    } catch (error) {
-      this.#failure = error as FaultlineError;
-      throw error;
-    }
-  }
 }
 
 function replace(path: string, text: string): void {

@@ -61,7 +61,7 @@ export class Journal {
     const name = this.#names.get(who) ?? this.#name(who);
     if (typeof bytes === 'string' && bytes.length <= SHORT_TEXT_LENGTH) this.#addText(timeUs, kinds[kind], name, detail, bytes);
     else this.#add(timeUs, kinds[kind], name, detail, asBytes(bytes));
-    if (this.#onLine !== undefined) this.#onLine(lineOf(timeUs, kind, who, detail, asBytes(bytes), described));
+    if (this.#onLine !== undefined) this.#onLine(lineOf(timeUs, kind, who, detail, bytes, described));
   }
 
   /** No event may be recorded after this call. */
@@ -138,13 +138,26 @@ function lineOf(
   kind: JournalKind,
   who: string,
   detail: number,
-  bytes: Uint8Array | undefined,
+  content: Uint8Array | string | undefined,
   described: FrameDescription | undefined,
 ): string {
-  const words = [(timeUs / 1000).toFixed(3), kind, who];
-  if (described !== undefined) words.push(described.type, JSON.stringify(described.fields));
-  words.push(String(detail));
-  if (bytes !== undefined && (kind === 'history' || kind === 'verdict')) words.push(Buffer.from(bytes).toString());
-  else if (bytes !== undefined) words.push(`${bytes.length}B`, `#${crc32(bytes).toString(16).padStart(8, '0')}`);
-  return words.join(' ');
+  const frame = described === undefined ? '' : ` ${described.type} ${JSON.stringify(described.fields)}`;
+  const head = `${formatTime(timeUs)} ${kind} ${who}${frame} ${detail}`;
+  if (content === undefined) return head;
+  if (kind === 'history' || kind === 'verdict') return `${head} ${Buffer.from(content).toString()}`;
+  const bytes = typeof content === 'string' ? Buffer.from(content) : content;
+  return `${head} ${bytes.length}B #${formatChecksum(crc32(bytes))}`;
 }
+
+/** Milliseconds with three decimals. Tables are faster than `toFixed` and `toString(16)`. */
+function formatTime(timeUs: number): string {
+  if (!Number.isInteger(timeUs)) return (timeUs / 1000).toFixed(3);
+  return `${Math.floor(timeUs / 1000)}.${threeDigits[timeUs % 1000]}`;
+}
+
+function formatChecksum(sum: number): string {
+  return `${hexDigits[sum >>> 24]}${hexDigits[(sum >>> 16) & 0xff]}${hexDigits[(sum >>> 8) & 0xff]}${hexDigits[sum & 0xff]}`;
+}
+
+const threeDigits = Array.from({ length: 1000 }, (_, number) => String(number).padStart(3, '0'));
+const hexDigits = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
