@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import type { BugTable } from '../core/index.ts';
 import { builtInSystems } from '../run/plan/systems.ts';
 import { findSlowerBugs } from './bug-search.ts';
-import type { Pool } from './sim/pool.ts';
 import { searchSeeds, type Trial } from './sim/seed-search.ts';
 import { openBackwardsPool, seedOf, smallEntry } from './sim/test-seeds.ts';
+import type { SeedPool } from './workers/thread.ts';
 
 const options = {
   ...({ systems: builtInSystems, strategy: 'swarm', trials: 2, seedsMax: 2, jobs: 2, openPool: openBackwardsPool } as const),
@@ -28,7 +28,7 @@ it('with repetitions, a search goes on until a plan shows the bug with nearly ev
   const earliest = { checker: 'liveness', rule: 'stuck', unnoticed: true };
   /** By seed: how often the bug was seen again. */
   const again = [0, 3, 7, 5, 9, 10];
-  const openPool = (): Pool => ({
+  const openPool = (): SeedPool => ({
     run: async ({ seed }) => seedOf(seed, 'violation', { earliest, again: again[seed] ?? 0 }),
     ...{ limit: () => {}, close: async () => {} },
   });

@@ -7,7 +7,8 @@ import { openRun, removeRuns, runFiles } from '../store/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
 import { drawLocalPlan, drawPlan } from './explore/index.ts';
 import { median } from './gate/index.ts';
-import { type PlannedRun, runCampaign } from './run-campaign.ts';
+import { listRuns, type PlannedRun } from './planned-runs.ts';
+import { runCampaign } from './run-campaign.ts';
 import { earliestFinding, type FoundBug, movePlan, type SearchOptions, type SearchResult, searchSeeds, type Trial } from './sim/index.ts';
 
 interface ProcessSearchOptions extends SearchOptions {
@@ -104,7 +105,7 @@ async function runUntilFound(plans: Iterable<Expansion>, signal: AbortSignal, op
   let first: Omit<ProcessResult, 'runs'> = {};
   const foundNothing: string[] = [];
   const { summary } = await runCampaign({
-    ...{ runs: [next.value], more, jobs: clusters, root, signal, stopOnViolation: true, keepsLatest: true },
+    ...{ runs: listRuns([next.value], more), jobs: clusters, root, signal, stopOnViolation: true, keepsLatest: true },
     observer: {
       starved: (_, { dir }) => void foundNothing.push(...(dir === undefined ? [] : [dir])),
       ended({ plan }, verdict) {

@@ -24,7 +24,7 @@ import {
   writeCampaignPage,
 } from '../store/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
-import { describeLeftRuns } from './campaign.ts';
+import { describeLeftRuns } from './campaign-result.ts';
 
 /** While all runs pass, the record is updated at most this often. */
 const KEPT_EVERY_MS = 1000;

@@ -1,7 +1,6 @@
 /** Many runs: draws their plans (`explore`), runs seeds (`sim`), shrinks failures, searches for planted bugs, gates and merges the results. */
 
 export { findSlowerBugs, searchOnProcesses, summarizeTrials } from './bug-search.ts';
-export { type CampaignResult, campaignOf, overviewOf } from './campaign.ts';
 export {
   type CampaignIdentity,
   type CampaignKeeper,
@@ -12,6 +11,7 @@ export {
   renderCampaignPage,
   selectionOf,
 } from './campaign-record.ts';
+export { type CampaignResult, campaignOf, overviewOf } from './campaign-result.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
 export { deepSeedOf } from './explore/deep.ts';
 export {
@@ -35,7 +35,8 @@ export {
   writeBaseline,
 } from './gate/index.ts';
 export { mergeCampaigns } from './merge.ts';
-export { type CampaignObserver, type PlannedRun, runCampaign } from './run-campaign.ts';
+export { listRuns, type PlannedRun } from './planned-runs.ts';
+export { type CampaignObserver, runCampaign } from './run-campaign.ts';
 export { schedule } from './schedule.ts';
 export { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from './shrink/index.ts';
 export {

@@ -24,8 +24,8 @@ import { describeLimit, groupBy, plural, quote, RunList, type RunsBeyond } from 
 import { summarize, withCurrentNextSteps } from '../run/index.ts';
 import { runFiles, type StoredCampaign } from '../store/index.ts';
 import { type ChosenCampaigns, keyOf, nameShards, rangesOf } from './choose-campaigns.ts';
-import { type CheckedRun, checkCampaign, describeOpenGoals, Gate, type GatedOutcome } from './gate/index.ts';
-import { CampaignTally } from './sim/index.ts';
+import { checkCampaign, describeOpenGoals, Gate, type GatedOutcome } from './gate/index.ts';
+import { CampaignTally, rulesOfSim } from './tally.ts';
 
 export interface MergedCampaign {
   readonly suite: string;
@@ -49,7 +49,7 @@ export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampa
   const gate = new Gate(entries);
   const runs = new RunList();
   const outcomes = new Set<Outcome>();
-  const tally = new CampaignTally();
+  const tally = new CampaignTally(rulesOfSim);
   const reasons = missing.map((what) => `${what} is missing: its runs are not checked`);
   const open: OpenShards[] = [...missingShards];
   const errors: NonNullable<CampaignSummary['error']>[] = [];
@@ -65,7 +65,7 @@ export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampa
       const checked = gate.add(withCurrentNextSteps(run));
       runs.add(checked.run);
       if (lineage[0]?.record.kind === 'run') outcomes.add(checked.outcome);
-      else addToTally(tally, checked);
+      else tally.addChecked(checked, { code: 'harness-failed', message: run.headline ?? run.note ?? 'the harness failed' });
     }
     reasons.push(...combined.reasons);
     open.push(...combined.left);
@@ -145,12 +145,6 @@ function withoutDeferred(result: GatedOutcome, reasons: string[]): GatedOutcome 
   if (deferred === undefined || result.outcome !== 'pass') return result;
   reasons.push(`${describeLimit(deferred)}: not all of its runs are here`);
   return { ...result, outcome: 'inconclusive', exitCode: exitCodes.inconclusive };
-}
-
-function addToTally(tally: CampaignTally, { run, outcome }: CheckedRun): void {
-  const vacuous = run.vacuous === true && outcome === 'inconclusive';
-  const message = run.headline ?? run.note ?? 'the harness failed';
-  tally.add({ run: { ...run, outcome }, vacuous, ...(outcome === 'broken' ? { failure: { code: 'harness-failed', message } } : {}) });
 }
 
 /** The error of a failed harness, unless the run in which it failed was carried out again since. `own`: the runs of its campaign; `merged`: those that count. */

@@ -1,57 +1,42 @@
-/** The campaign of `run`, and the real runs of `replay`, `shrink` and `bugs run`. */
-import { existsSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
-import {
-  defined,
-  FaultlineError,
-  type Finding,
-  type Ms,
-  type Plan,
-  type RunName,
-  type RunSummary,
-  type RunVerdict,
-  worldNamed,
-} from '../core/index.ts';
-import { plural, worstRun } from '../report/index.ts';
-import {
-  buildVerdict,
-  catchingUncaught,
-  type Expansion,
-  inNewTask,
-  type JobLimit,
-  type LocalRunOptions,
-  type NodeEnvironment,
-  printWarning,
-  type RunProgress,
-  requireEnvironment,
-  runLocally,
-  Secrets,
-  simulateRun,
-  summarize,
-  whyRepeatAlone,
-} from '../run/index.ts';
-import { pointLatest } from '../store/index.ts';
-import { Campaign, type CampaignOptions, type CampaignResult } from './campaign.ts';
-import { runInWorker } from './worker.ts';
+/**
+ * The driver of every campaign: its runs begin in order while there is room, a pool of workers carries them out, and each result is counted.
+ * The defaults are those of `run`, and `sim/preset.ts` has the options of `sim`.
+ */
+import { basename } from 'node:path';
+import { FaultlineError, type Ms, type Outcome, type RunName, type RunSummary, type RunVerdict, worldNamed } from '../core/index.ts';
+import { causeOfFailure, plural } from '../report/index.ts';
+import { catchingUncaught, inNewTask, requireEnvironment, Secrets, whyRepeatAlone } from '../run/index.ts';
+import { type CampaignResult, CountedRuns, type CountOptions, type RunResult } from './campaign-result.ts';
+import { positionOf, type RunPosition } from './planned-runs.ts';
+import { schedule, type Task } from './schedule.ts';
+import { keepRun } from './sim/seed-runner.ts';
+import { type Attempt, openPlanPool, type PlanPoolOptions, type RunObserver } from './workers/plan-worker.ts';
+import type { Pool } from './workers/pool.ts';
 
-interface RunCampaignOptions extends CampaignOptions {
-  readonly runs: readonly PlannedRun[];
-  /** Further runs, which follow `runs`. */
-  readonly more?: Iterator<PlannedRun, void>;
-  /** No run begins after this time, except a repeat. Runs of `more` that have not begun by then are not missing. */
-  readonly budgetMs?: Ms;
-  /** Runs on real processes go on at the same time, each in a worker process. Default: one after the other, in this process. */
-  readonly jobs?: JobLimit | undefined;
-  readonly root: string;
-  /** Leaves the link `latest` where it is. */
-  readonly keepsLatest?: boolean;
-  /** A run on real processes ends at the first certain finding. A simulated run always continues to its end, so that it can be replayed. */
-  readonly stopOnViolation: boolean;
+export interface CampaignOptions extends PlanPoolOptions, CountOptions {
+  /** Interrupts the campaign. Its reason is a text, for the verdicts of the runs that it ends. */
+  readonly signal: AbortSignal;
+  /** Carries out the runs, and is closed at the end. Default: this process, or with `jobs` a worker process for each run. */
+  readonly pool?: Pool<Attempt, RunResult>;
+  /** How many runs may be in the pool or wait to be counted. Default: one for each job. */
+  readonly runsAheadMax?: number;
+  /**
+   * Results count in the planned order instead of that of their ends, and none counts after the one that ends the campaign. The outcome
+   * then does not depend on the number of jobs.
+   */
+  readonly countsInOrder?: boolean;
+  /** For a pool that writes no folders: so many failing runs are simulated again, to keep theirs. */
+  readonly keptRunsMax?: number;
+  /** After this time no run is added, and only a repeat begins. Added runs that have not begun by then are not missing. */
+  readonly budgetMs?: Ms | undefined;
+  /** Planned runs begin after the budget too. */
+  readonly finishesPlanned?: boolean;
   /** Ends the campaign after this many runs that did not pass. */
   readonly bail?: number;
-  /** Environment variables for every node's process, by name. */
-  readonly environment?: Readonly<Record<string, string>>;
-  readonly keepRunning?: LocalRunOptions['keepRunning'];
+  /** Ends the campaign at this many violations. If it is finite, a program that cannot be simulated ends the campaign too. */
+  readonly violationsMax?: number;
+  /** Ends a campaign with a budget after so many broken runs in a row: the cause is then not the seed. Default: 3. */
+  readonly brokenInARowMax?: number;
   /**
    * Receives all runs so far, in the order of their ends: once before the first run, after all checks that can refuse the campaign, and then
    * after each run. `left` lists the planned runs without a result.
@@ -60,275 +45,223 @@ interface RunCampaignOptions extends CampaignOptions {
   readonly observer: CampaignObserver;
 }
 
-export interface PlannedRun {
-  readonly expansion: Expansion;
-  /** The one command that repeats the run, given its folder. */
-  readonly reproduce: (dir: string | undefined) => string;
-  readonly scenarioBase?: LocalRunOptions['scenarioBase'];
-}
-
-/** A run among those of its campaign. */
-export interface RunPosition {
-  readonly plan: Plan;
-  /** From 1. The repeat of a starved run has the same number. */
-  readonly number: number;
-  /** Undefined if runs are added while the campaign goes on. */
-  readonly count: number | undefined;
-}
-
 /** Receives what happens in a campaign, to show it to people. */
-export interface CampaignObserver {
-  /** The folder of a simulated run is unknown until the run has ended. */
-  started?(run: RunPosition, dir: string | undefined): void;
-  found?(run: RunPosition, checker: string, finding: Finding): void;
-  /** May come before `started`. A run in a worker process has no `progress`. */
-  running?(run: RunPosition, progress?: () => RunProgress): void;
+export interface CampaignObserver extends RunObserver {
   /** The harness failed outside of any run. */
   failed?(message: string): void;
-  /** The verdict has `expected` if the suite expects its violation. */
-  ended(run: RunPosition, verdict: RunVerdict): void;
+  /** A violation or a broken run has counted. Unlike `result`, `run` has the folder that was kept. */
+  failingCounted?(run: RunSummary, result: RunResult): void;
+  /** Only if the worker gave a verdict. That has `expected` if the suite expects its violation. */
+  ended?(run: RunPosition, verdict: RunVerdict): void;
   /** Called instead of `ended`: this verdict does not count, and the run will be repeated alone. */
-  starved(run: RunPosition, verdict: RunVerdict, how: string): void;
+  starved?(run: RunPosition, verdict: RunVerdict, how: string): void;
 }
 
 /**
- * Carries out plans, each in its world, and checks each run by itself. The worst outcome is the campaign's. Other requirements of the suite
- * are checked over all runs. Throws bad input if a value for `--env` is missing that a plan needs.
+ * Carries out runs, each in its world, and checks each by itself. Other requirements of the suite are checked over all runs. Throws bad
+ * input if a value for `--env` is missing that a plan needs, and `FaultlineError` if workers cannot run at all.
  */
-export async function runCampaign(options: RunCampaignOptions): Promise<CampaignResult> {
-  const { observer, runs: planned, environment = {} } = options;
-  for (const { expansion } of planned) requireEnvironment(expansion.plan, environment);
-  const uncaught: FaultlineError[] = [];
+export async function runCampaign(options: CampaignOptions): Promise<CampaignResult & { readonly counted: CountedRuns }> {
+  const { observer, runs, environment = {} } = options;
+  for (const plan of runs.plans) requireEnvironment(plan, environment);
+  const counted = new CountedRuns(options);
   const secrets = new Secrets(environment);
   // A module may still be active after its run, for example a connection pool that closes late.
-  const modules = [...new Set(planned.flatMap(({ expansion: { plan } }) => plan.system.from ?? []))];
+  const modules = [...new Set(runs.plans.flatMap(({ system }) => system.from ?? []))];
   const reportUncaught = ({ code, message }: FaultlineError): void => {
     const error = new FaultlineError(code, secrets.mask(message));
-    uncaught.push(error);
+    counted.failure ??= error;
     observer.failed?.(error.message);
   };
-  return await catchingUncaught(modules, reportUncaught, () => new RunCampaign(options, reportUncaught).run(uncaught));
+  const pool = options.pool ?? openPlanPool(options, reportUncaught);
+  const result = await catchingUncaught(modules, reportUncaught, () => new Campaign(options, pool, counted).run());
+  return { ...result, counted };
 }
 
-/** How often a campaign with workers looks whether the machine has room for another. */
-const LOOK_MS: Ms = 250;
-/** A budget ends after so many broken runs in a row: the cause is then not the seed. */
 const BROKEN_IN_A_ROW_MAX = 3;
 
-/** A planned run, and what has become of it. */
-interface Slot extends PlannedRun {
-  readonly position: RunPosition;
-  dir?: string | undefined;
-  isLoaded?: boolean;
-  /** Set while its current attempt can be interrupted. */
-  interrupt?: ((why: string) => void) | undefined;
-  /** Set if the run is repeated alone: the reason, for its verdict. */
-  remark?: string;
-  result?: RunSummary;
-}
-
-class RunCampaign extends Campaign {
-  readonly #options: RunCampaignOptions;
-  readonly #reportUncaught: (error: FaultlineError) => void;
-  readonly #slots: Slot[] = [];
-  readonly #active = new Set<Slot>();
-  readonly #unstarted: { readonly slot: Slot; readonly failure: unknown }[] = [];
-  /** In the order of their ends. */
-  readonly #runs: RunSummary[] = [];
+class Campaign {
+  readonly #options: CampaignOptions;
+  readonly #pool: Pool<Attempt, RunResult>;
+  readonly #counted: CountedRuns;
+  /** The runs that have begun and have no result that counts. */
+  readonly #uncounted = new Set<number>();
+  readonly #repeats: Attempt[] = [];
+  /** The runs that their worker could not begin. They count when the others have ended. */
+  readonly #unstarted = new Map<number, RunResult>();
+  /** With `countsInOrder`: resolves when all runs that have begun are counted. */
+  #allCounted: Promise<void> = Promise.resolve();
   #endMs = Number.POSITIVE_INFINITY;
-  #failedCount = 0;
+  #begunCount = 0;
+  #keptCount = 0;
   #brokenInARow = 0;
+  #isRepeating = false;
+  /** Later results are ignored, as if their runs had never begun. */
+  #isOver = false;
+  /** Once this is set, no further run begins. */
+  #stopReason: string | undefined;
 
-  constructor(options: RunCampaignOptions, reportUncaught: (error: FaultlineError) => void) {
-    super(options);
+  constructor(options: CampaignOptions, pool: Pool<Attempt, RunResult>, counted: CountedRuns) {
     this.#options = options;
-    this.#reportUncaught = reportUncaught;
-    for (const run of options.runs) this.#add(run);
+    this.#pool = pool;
+    this.#counted = counted;
   }
 
-  /** `uncaught`: errors that belong to no run. More may be added while the runs are carried out. */
-  async run(uncaught: readonly FaultlineError[]): Promise<CampaignResult> {
-    const { runs: planned, jobs, budgetMs, environment = {} } = this.#options;
-    this.#planAhead();
+  async run(): Promise<CampaignResult> {
+    const { runs } = this.#options;
+    const firstCount = runs.count;
+    await this.#carryOutAll().finally(() => this.#pool.close());
+    for (const [index, result] of this.#unstarted) {
+      // Without any result, the error is thrown as it is. Otherwise it must not hide what other runs have shown.
+      if (this.#counted.tally.seedCount === 0) throw result.startError;
+      await this.#count(index, result);
+    }
+    const isSpent = this.#stopReason === undefined && !this.#hasTime;
+    if (isSpent) this.#stopReason = 'its budget was spent (--budget)';
+    const plannedCount = isSpent ? Math.max(this.#begunCount, firstCount) : runs.count;
+    return this.#counted.conclude(plannedCount, () => this.#left(plannedCount), this.#stopReason);
+  }
+
+  /** Resolves when no run goes on, and no other may begin. */
+  async #carryOutAll(): Promise<void> {
+    const { signal, budgetMs } = this.#options;
+    const interrupt = (): void => {
+      this.#stopReason ??= 'it was interrupted';
+      this.#pool.limit(0, String(signal.reason));
+    };
     this.#keep();
     if (budgetMs !== undefined) this.#endMs = performance.now() + budgetMs;
-    const look = (): void => jobs?.observe(this.#active.size, [...this.#active].filter(({ isLoaded }) => isLoaded).length);
-    const timer = jobs === undefined ? undefined : setInterval(look, LOOK_MS);
-    await this.carryOutAll().finally(() => clearInterval(timer));
-    for (const { slot, failure } of this.#unstarted) {
-      // Without any result, the error is thrown as it is. Otherwise it must not hide what other runs have shown.
-      if (this.#runs.length === 0) throw failure;
-      this.#count(slot, brokenVerdict(slot, failure, environment));
+    if (signal.aborted) interrupt();
+    signal.addEventListener('abort', interrupt);
+    await schedule((runningCount) => this.#next(runningCount)).finally(() => signal.removeEventListener('abort', interrupt));
+  }
+
+  get #hasTime(): boolean {
+    return performance.now() < this.#endMs;
+  }
+
+  #next(runningCount: number): Task | undefined {
+    const attempt = this.#stopReason === undefined ? this.#take(runningCount) : undefined;
+    return attempt === undefined ? undefined : () => this.#carryOut(attempt);
+  }
+
+  /** A repeat begins when all other runs have ended, and none begins meanwhile. */
+  #take(runningCount: number): Attempt | undefined {
+    const { runs, jobs, runsAheadMax = jobs?.now ?? 1, finishesPlanned = false } = this.#options;
+    if (runningCount === 0) {
+      this.#isRepeating = this.#repeats.length > 0;
+      if (this.#isRepeating) return this.#repeats.shift();
     }
-    if (!this.isStopped && performance.now() >= this.#endMs) {
-      this.stop('its budget was spent (--budget)');
-      this.#slots.splice(Math.max(this.begunCount, planned.length));
-    }
-    const runs = this.#slots.flatMap(({ result }) => result ?? []);
-    if ((jobs ?? budgetMs) !== undefined) this.#pointLatestAtWorst(runs);
-    return this.conclude(runs, uncaught[0]);
+    if (this.#isRepeating || this.#repeats.length > 0) return undefined;
+    if (runningCount >= runsAheadMax || this.#begunCount >= runs.count) return undefined;
+    if (!this.#hasTime && !finishesPlanned) return undefined;
+    const index = this.#begunCount++;
+    this.#uncounted.add(index);
+    // A further run is always planned, so a campaign that is interrupted or killed has a missing run, and is no pass.
+    if (this.#hasTime && this.#begunCount === runs.count) runs.extend?.();
+    return { index };
   }
 
-  protected get plannedCount(): number {
-    return this.#slots.length;
+  #carryOut(attempt: Attempt): Promise<void> {
+    const earlier = this.#options.countsInOrder === true ? this.#allCounted : undefined;
+    this.#allCounted = Promise.all([this.#runInPool(attempt), earlier]).then(([result]) => this.#receive(attempt, result));
+    return this.#allCounted;
   }
 
-  protected get room(): number {
-    return performance.now() >= this.#endMs ? 0 : (this.#options.jobs?.now ?? 1);
+  /** If the first violation ends the campaign, later runs are skipped while it waits to be counted. */
+  async #runInPool(attempt: Attempt): Promise<RunResult | undefined> {
+    const result = await this.#pool.run(attempt);
+    const isViolation = result !== undefined && this.#counted.gate.countedOutcome(result.run) === 'violation';
+    if (isViolation && this.#options.violationsMax === 1) this.#pool.limit(attempt.index + 1);
+    return result;
   }
 
-  protected nameOf(position: number): RunName {
-    const { name, seed } = this.#slotAt(position).position.plan;
-    return { plan: name, seed };
+  async #receive(attempt: Attempt, result: RunResult | undefined): Promise<void> {
+    if (result === undefined || this.#isOver) return;
+    if ('startError' in result) {
+      this.#unstarted.set(attempt.index, result);
+      this.#stopReason ??= `${result.run.plan} seed ${result.run.seed} could not be carried out`;
+    } else if (!this.#repeatIfStarved(attempt, result)) await this.#count(attempt.index, result);
   }
 
-  protected async carryOut(position: number): Promise<void> {
-    const slot = this.#slotAt(position);
-    this.#planAhead();
-    this.#active.add(slot);
-    const verdict = await this.#attempt(slot).catch((failure: unknown) => void this.#unstarted.push({ slot, failure }));
-    this.#active.delete(slot);
-    if (verdict !== undefined) this.#ended(slot, verdict);
-    else this.stop(`${slot.position.plan.name} seed ${slot.position.plan.seed} could not be carried out`);
-  }
-
-  protected interrupt(why: string): void {
-    for (const slot of this.#active) slot.interrupt?.(why);
-  }
-
-  #slotAt(position: number): Slot {
-    const slot = this.#slots[position];
-    if (slot === undefined) throw new Error(`a campaign of ${this.#slots.length} runs has none at position ${position}`);
-    return slot;
-  }
-
-  /** One run of `more` is always planned, so a campaign that is interrupted or killed has a missing run, and is no pass. */
-  #planAhead(): void {
-    const next = this.begunCount === this.#slots.length ? this.#options.more?.next() : undefined;
-    if (next !== undefined && next.done !== true) this.#add(next.value);
-  }
-
-  #add(run: PlannedRun): void {
-    const { runs, more } = this.#options;
-    const count = more === undefined ? runs.length : undefined;
-    this.#slots.push({ ...run, position: { plan: run.expansion.plan, number: this.#slots.length + 1, count } });
-  }
-
-  /** Rejects if the run could not begin. */
-  async #attempt(slot: Slot): Promise<RunVerdict> {
-    const { root, stopOnViolation, keepsLatest, keepRunning, observer, signal, environment, jobs, gated = [] } = this.#options;
-    const { expansion, reproduce, scenarioBase, position, remark } = slot;
-    const { plan } = expansion;
-    const askGate = this.gate.judgeAlone.bind(this.gate);
-    if (!worldNamed(plan.world).realProcesses) {
-      observer.started?.(position, undefined);
-      const options = { expansion, root, reproduce, scenarioBase, askGate, warn: printWarning };
-      return await inNewTask(expansion.system, () => simulateRun(options).verdict);
-    }
-    const common = { root, stopOnViolation, ...defined({ environment, keepsLatest, remark, scenarioBase }) };
-    const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
-    const running = (interrupt: (why: string) => void, progress?: () => RunProgress): void => {
-      slot.interrupt = interrupt;
-      observer.running?.(position, progress);
-      // The signal may have come while the run was being prepared.
-      if (signal.aborted) interrupt(String(signal.reason));
-    };
-    // A run whose nodes are kept running has finished, so a signal does not interrupt it.
-    const hold: LocalRunOptions['keepRunning'] =
-      keepRunning &&
-      ((cluster) => {
-        slot.interrupt = undefined;
-        return keepRunning(cluster);
-      });
-    if (jobs === undefined)
-      return await runLocally({
-        ...{ ...expansion, ...common, reproduce, askGate, found, ...defined({ keepRunning: hold }) },
-        started: (dir) => observer.started?.(position, dir),
-        control: ({ interrupt, progress }) => running(interrupt, progress),
-      });
-    Object.assign(slot, { dir: undefined, isLoaded: false } satisfies Partial<Slot>);
-    const job = { ...common, plan, gated: gated.filter(({ name }) => name === plan.name) };
-    return await runInWorker(job, {
-      found,
-      uncaught: this.#reportUncaught,
-      spawned: running,
-      started(dir) {
-        slot.dir = dir;
-        observer.started?.(position, dir);
-        return reproduce(dir);
-      },
-      loaded() {
-        slot.isLoaded = true;
-      },
-    }).catch((failure: unknown) => {
-      if (slot.dir === undefined) throw failure;
-      return brokenVerdict(slot, failure, environment ?? {});
-    });
-  }
-
-  #ended(slot: Slot, verdict: RunVerdict): void {
-    const { position } = slot;
-    const wasShared = this.#options.jobs !== undefined && slot.remark === undefined;
-    const starvation = wasShared ? whyRepeatAlone(verdict, this.gate.isMissedBy(verdict)) : undefined;
-    const { outcome, reason, dir } = verdict;
+  /** Returns whether the run will be repeated. */
+  #repeatIfStarved({ index, remark }: Attempt, { verdict }: RunResult): boolean {
+    const { runs, jobs, observer } = this.#options;
+    const { gate } = this.#counted;
+    const wasShared = jobs !== undefined && remark === undefined;
+    if (verdict === undefined || !wasShared) return false;
+    const starvation = whyRepeatAlone(verdict, gate.isMissedBy(verdict));
+    const { outcome, reason, dir = '' } = verdict;
     // The verdict has left out what starvation excuses, so a violation stands. An interrupted run has a `reason`.
-    const isOpen = outcome === 'inconclusive' || (outcome === 'pass' && this.gate.dependsOnSpeed(verdict));
-    if (starvation === undefined || reason !== undefined || !isOpen) return this.#count(slot, verdict);
-    slot.remark = `repeated alone, because its first run (${basename(dir ?? '')}) was starved: ${starvation}`;
-    this.repeatAlone(position.number - 1);
-    this.#options.observer.starved(position, verdict, starvation);
+    const isOpen = outcome === 'inconclusive' || (outcome === 'pass' && gate.dependsOnSpeed(verdict));
+    if (starvation === undefined || reason !== undefined || !isOpen) return false;
+    this.#repeats.push({ index, remark: `repeated alone, because its first run (${basename(dir)}) was starved: ${starvation}` });
+    observer.starved?.(positionOf(runs, index), verdict, starvation);
+    return true;
   }
 
-  #count(slot: Slot, verdict: RunVerdict): void {
-    const { observer, bail = Number.POSITIVE_INFINITY, stopOnViolation, budgetMs } = this.#options;
-    const failure = { code: verdict.code ?? 'harness-failed', message: verdict.reason ?? 'the harness failed' };
-    const { run, outcome } = this.count(slot.position.number - 1, summarize(verdict), failure);
-    slot.result = run;
-    this.#runs.push(run);
-    this.#keep();
-    observer.ended(slot.position, verdict);
-    if (outcome !== 'pass') this.#failedCount += 1;
-    if (this.#failedCount >= bail) this.stop(`it ended after ${plural(bail, 'run')} that did not pass (--bail)`);
-    if (stopOnViolation && outcome === 'violation') {
-      this.stop('it ended at the first violation (--stop-on-violation)');
-      this.interrupt('another run found a violation, and --stop-on-violation was given');
-    }
-    // A run after a failure of the harness might begin on a cluster that is not whole.
-    if (outcome === 'broken' && !worldNamed(slot.position.plan.world).startsNodes)
-      this.stop('it ended at a broken run on the attached cluster');
+  async #count(index: number, result: RunResult): Promise<void> {
+    const { runs, observer, stopOnViolation, countsInOrder, keptRunsMax = 0 } = this.#options;
+    const isFailing = ['violation', 'broken'].includes(this.#counted.gate.countedOutcome(result.run));
+    // A run that threw an error has no digest: there is nothing to keep.
+    const isKept = isFailing && result.run.digest !== undefined && this.#keptCount < keptRunsMax;
+    const summary = isKept ? await this.#keepFolder(index, result.run) : result.run;
+    const { run, outcome } = this.#counted.add(index, { ...result, run: summary });
+    this.#uncounted.delete(index);
     this.#brokenInARow = outcome === 'broken' ? this.#brokenInARow + 1 : 0;
-    if (budgetMs !== undefined && this.#brokenInARow >= BROKEN_IN_A_ROW_MAX)
-      this.stop(`it ended after ${BROKEN_IN_A_ROW_MAX} broken runs in a row`);
+    this.#keep();
+    if (isFailing) observer.failingCounted?.(run, result);
+    if (result.verdict !== undefined) observer.ended?.(positionOf(runs, index), result.verdict);
+    const reason = this.#whyStop(index, result, outcome);
+    if (reason === undefined) return;
+    this.#stopReason ??= reason;
+    this.#isOver = countsInOrder === true;
+    if (this.#isOver) this.#pool.limit(0);
+    if (stopOnViolation && outcome === 'violation') this.#pool.limit(0, 'another run found a violation, and --stop-on-violation was given');
+  }
+
+  async #keepFolder(index: number, run: RunSummary): Promise<RunSummary> {
+    const { runs, root } = this.#options;
+    this.#keptCount += 1;
+    try {
+      const { expansion, reproduce, scenarioBase } = runs.at(index);
+      const kept = await inNewTask(expansion.system, () => keepRun({ expansion, run, root, reproduce, scenarioBase }));
+      this.#counted.failure ??= kept.problem;
+      return kept.run;
+    } catch (error) {
+      if (!(error instanceof FaultlineError)) throw error;
+      this.#counted.failure ??= error;
+      return run;
+    }
+  }
+
+  /** Why the campaign ends after this run. `outcome`: how the run has counted. */
+  #whyStop(index: number, { verdict, failure }: RunResult, outcome: Outcome): string | undefined {
+    const { runs, stopOnViolation, budgetMs, brokenInARowMax = BROKEN_IN_A_ROW_MAX } = this.#options;
+    const { bail = Number.POSITIVE_INFINITY, violationsMax = Number.POSITIVE_INFINITY } = this.#options;
+    const { seedCount, passCount, violationCount } = this.#counted.tally;
+    if (seedCount - passCount >= bail) return `it ended after ${plural(bail, 'run')} that did not pass (--bail)`;
+    if (stopOnViolation && outcome === 'violation') return 'it ended at the first violation (--stop-on-violation)';
+    if (violationCount >= violationsMax)
+      return `it stopped at ${violationCount === 1 ? 'the first violation' : `violation ${violationCount}`}`;
+    // Later seeds would mostly be refused in the same way.
+    if (causeOfFailure(failure?.code) === 'simulation' && Number.isFinite(violationsMax))
+      return 'it stopped at a program that cannot be simulated';
+    // A run after a failure of the harness might begin on a cluster that is not whole.
+    if (outcome === 'broken' && verdict !== undefined && !worldNamed(runs.at(index).expansion.plan.world).startsNodes)
+      return 'it ended at a broken run on the attached cluster';
+    if (budgetMs !== undefined && this.#brokenInARow >= brokenInARowMax) return `it ended after ${brokenInARowMax} broken runs in a row`;
+    return undefined;
   }
 
   #keep(): void {
-    this.#options.keep?.(this.#runs, () => this.left());
+    const { keep, runs } = this.#options;
+    keep?.(this.#counted.list.runs, () => this.#left(runs.count));
   }
 
-  /** With jobs or a budget, the run that began last is arbitrary, and `shrink results/latest` needs a violation. */
-  #pointLatestAtWorst(runs: readonly RunSummary[]): void {
-    const { keepsLatest, root } = this.#options;
-    const { dir } = worstRun(runs.filter(({ outcome, expected }) => outcome !== 'pass' && expected !== true)) ?? {};
-    if (keepsLatest !== true && dir !== undefined && existsSync(dir)) pointLatest(resolve(root), dir);
+  /** The planned runs without a result, in order. */
+  #left(plannedCount: number): RunName[] {
+    const unbegun = Array.from({ length: plannedCount - this.#begunCount }, (_, i) => this.#begunCount + i);
+    return [...this.#uncounted, ...unbegun].map((index) => this.#options.runs.nameOf(index));
   }
-}
-
-/** The verdict of a run that could not begin, or whose worker has ended early. The folder of the latter stays as it is, for `check`. */
-function brokenVerdict({ expansion: { plan }, reproduce, dir }: Slot, failure: unknown, environment: NodeEnvironment): RunVerdict {
-  const verdict = buildVerdict({
-    plan,
-    ...defined({ dir }),
-    startedAt: new Date(),
-    durationMs: 0,
-    results: {},
-    history: [],
-    faults: [],
-    reproduce: reproduce(dir),
-    remarks: [],
-    broken: new FaultlineError(
-      failure instanceof FaultlineError ? failure.code : 'harness-failed',
-      new Secrets(environment).mask(failure instanceof Error ? failure.message : String(failure)),
-    ),
-  });
-  return dir === undefined ? verdict : { ...verdict, noReport: true };
 }

@@ -24,8 +24,8 @@ const systemFolders = Object.fromEntries(
 );
 const entries = [
   'src/cli/main',
-  'src/campaign/worker-main',
-  'src/campaign/sim/worker-main',
+  'src/campaign/workers/process-main',
+  'src/campaign/workers/thread-main',
   'src/cluster/local/guard-main',
   'src/cluster/fuse/server-main',
   'src/crash/system-main',

@@ -15,6 +15,7 @@ import { quote } from '../../report/index.ts';
 import { builtInSystems, type Expansion, requireEnvironment, resolvePlan, withOnlyTurns } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
+import { listRuns } from '../planned-runs.ts';
 import { runCampaign } from '../run-campaign.ts';
 import { allClassesOf, classesOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
 import { withoutMinOk, withoutSkippedCore, withPhases, withReadBacks } from './plan-edits.ts';
@@ -206,7 +207,7 @@ class RealTrials {
     const watch = setInterval(look, WATCH_MS);
     look();
     await runCampaign({
-      ...{ runs: new Array(count).fill(run), root, jobs, keepsLatest: true, stopOnViolation: false, ...defined({ environment }) },
+      ...{ runs: listRuns(new Array(count).fill(run)), root, jobs, keepsLatest: true, stopOnViolation: false, ...defined({ environment }) },
       signal: end.signal,
       observer: {
         failed: (message) => process.stderr.write(`faultline: ${message}\n`),

@@ -2,7 +2,7 @@ import { defined, type Ms, type RunSummary, type Systems } from '../../core/inde
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { ExploreStrategy, Fixed } from '../explore/index.ts';
 import { schedule } from '../schedule.ts';
-import { openWorkerPool, type Pool, type PoolOptions } from './pool.ts';
+import { openThreadPool, type SeedPool, type SeedPoolOptions } from '../workers/thread.ts';
 import { type EarliestFinding, type SeedResult, SeedRunner, type SimJob } from './seed-runner.ts';
 
 export interface SearchOptions {
@@ -70,7 +70,7 @@ interface SimSearchOptions extends SearchOptions {
   /** The number of worker threads. */
   readonly jobs: number;
   /** Default: worker threads. */
-  readonly openPool?: (options: PoolOptions) => Pool;
+  readonly openPool?: (options: SeedPoolOptions) => SeedPool;
 }
 
 /**
@@ -84,14 +84,14 @@ export async function searchSeeds(options: SimSearchOptions): Promise<SearchResu
 
 class SeedSearch {
   readonly #options: SimSearchOptions;
-  readonly #pool: Pool;
+  readonly #pool: SeedPool;
   /** How many seeds of each trial the controls have begun. */
   #controlDepth = 0;
   #controlSeeds = 0;
   #failedControl: SearchResult['failedControl'];
 
   constructor(options: SimSearchOptions) {
-    const { controls, planted, strategy, fixed = {}, repeats = 0, systems, jobs, openPool = openWorkerPool } = options;
+    const { controls, planted, strategy, fixed = {}, repeats = 0, systems, jobs, openPool = openThreadPool } = options;
     const subject = { entries: [...controls, ...planted], strategy, fixed, stopOnViolation: true, repeats };
     new SeedRunner(subject, systems).requireRunnable(1);
     this.#options = options;

@@ -1,6 +1,6 @@
 import type { FaultReport, FaultState, Outcome, RunSummary } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import type { Pool, PoolOptions } from './pool.ts';
+import type { SeedPool, SeedPoolOptions } from '../workers/thread.ts';
 import { type SeedResult, SeedRunner } from './seed-runner.ts';
 
 /** A made-up result of a seed. */
@@ -44,7 +44,7 @@ export function smallEntry(bug?: string): SuiteEntry {
 }
 
 /** Runs a campaign's jobs in this thread, several at once, later ones ending first: results must not depend on the speed of workers. */
-export function openBackwardsPool({ subject, jobs }: PoolOptions): Pool {
+export function openBackwardsPool({ subject, jobs }: SeedPoolOptions): SeedPool {
   const runner = new SeedRunner(subject);
   const waiting: (() => void)[] = [];
   let running: (() => void)[] = [];

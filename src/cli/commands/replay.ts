@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { Command } from 'commander';
-import { movePlan, type RecordedRun, replayRun, runCampaign } from '../../campaign/index.ts';
+import { listRuns, movePlan, type RecordedRun, replayRun, runCampaign } from '../../campaign/index.ts';
 import { badInput, defined, exitCodes, type Outcome, type Plan, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
 import { formatReplay, quote } from '../../report/index.ts';
 import { buildId, inNewTask, resolvePlan } from '../../run/index.ts';
@@ -104,7 +104,7 @@ async function replayLocally(recorded: Plan, world: WorldName, systems: Systems,
   const reproduce = (): string => `npx faultline run ${quote(file)} --world ${world}${variables}`;
   const { summary } = await withProgress((progress) =>
     runCampaign({
-      runs: Array.from({ length: times }, () => ({ expansion, reproduce })),
+      runs: listRuns(Array.from({ length: times }, () => ({ expansion, reproduce }))),
       root: flags.results,
       environment: readEnvironment(flags.env),
       stopOnViolation: false,

@@ -1,8 +1,12 @@
 /** The implementation of `faultline run`, loaded only when the command runs. */
 
-import { type CampaignObserver, runCampaign, updateBaselines } from '../../../campaign/index.ts';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { type CampaignObserver, listRuns, runCampaign, updateBaselines } from '../../../campaign/index.ts';
 import { type CampaignSummary, defined, type RunSummary, worldNamed } from '../../../core/index.ts';
+import { worstRun } from '../../../report/index.ts';
 import { buildId, type JobLimit, jobLimitOf, type NodeEnvironment } from '../../../run/index.ts';
+import { pointLatest } from '../../../store/index.ts';
 import { recordFinishedRuns, recordViolation } from '../../ending.ts';
 import type { RunFlags } from '../../options/options.ts';
 import { type PlannedCampaign, planCampaign, readEnvironment } from '../../options/plan-runs.ts';
@@ -55,8 +59,9 @@ export async function runPlanned(
       advisesStop,
     });
     const result = await runCampaign({
-      runs: planned.runs,
-      ...defined({ more, budgetMs, jobs }),
+      runs: listRuns(planned.runs, more),
+      budgetMs,
+      jobs,
       root: flags.results,
       stopOnViolation: flags.stopOnViolation === true,
       ...(flags.bail === undefined ? {} : { bail: flags.bail === true ? 1 : flags.bail }),
@@ -73,6 +78,7 @@ export async function runPlanned(
       signal: progress.signal,
       observer: recordingViolations(view.observer, planned),
     });
+    if ((jobs ?? budgetMs) !== undefined) pointLatestAtWorst(flags.results, result.summary.runs);
     progress.clear();
     const summary = { ...result.summary, ...defined({ part: partRun(planned) }) };
     return await output.end({ ...result, summary }, hasSeveralRuns, (document) => {
@@ -93,6 +99,12 @@ function jobsFor({ newBaselines, world }: PlannedCampaign, flags: CampaignFlags)
   if (jobs === undefined || newBaselines.length === 0) return jobs;
   process.stderr.write('faultline: --jobs is ignored, because these runs measure a baseline, and would slow each other\n');
   return undefined;
+}
+
+/** With jobs or a budget, the run that began last is arbitrary, and `shrink results/latest` needs a violation. */
+function pointLatestAtWorst(root: string, runs: readonly RunSummary[]): void {
+  const { dir } = worstRun(runs.filter(({ outcome, expected }) => outcome !== 'pass' && expected !== true)) ?? {};
+  if (dir !== undefined && existsSync(dir)) pointLatest(resolve(root), dir);
 }
 
 /**

@@ -77,7 +77,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
       ...defined({ budgetMs }),
       root: flags.results,
       violationsMax,
-      listRuns: shard !== undefined || reporters.some(({ name }) => name !== 'text'),
+      listsRuns: shard !== undefined || reporters.some(({ name }) => name !== 'text'),
       reproduce,
       scenarioBase,
       signal: progress.signal,

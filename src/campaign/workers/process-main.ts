@@ -1,9 +1,9 @@
-/** The program of a worker process: receives one plan, runs it, sends the verdict, and ends. See `worker.ts`. */
+/** The program of a worker process: receives one plan, runs it, sends the verdict, and ends. See `process.ts`. */
 import { Worker } from 'node:worker_threads';
-import { exitCodes, FaultlineError, isJsonObject, type RunVerdict, toError } from '../core/index.ts';
-import { catchingUncaught, openSystems, resolvePlan, runLocally, Secrets } from '../run/index.ts';
-import { Gate } from './gate/index.ts';
-import type { FromWorker, ToWorker, WorkerJob } from './worker.ts';
+import { exitCodes, FaultlineError, isJsonObject, type RunVerdict, toError } from '../../core/index.ts';
+import { catchingUncaught, openSystems, resolvePlan, runLocally, Secrets } from '../../run/index.ts';
+import { Gate } from '../gate/index.ts';
+import type { FromWorker, ToWorker, WorkerJob } from './process.ts';
 
 let secrets = new Secrets({});
 let whyInterrupted: string | undefined;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RunSummary } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
+import { runSimCampaign, type SimCampaignOptions, type SimCampaignResult } from './preset.ts';
 import { keepRun, SeedRunner } from './seed-runner.ts';
-import { runSimCampaign, type SimCampaignOptions, type SimCampaignResult } from './sim-campaign.ts';
 import { openBackwardsPool, smallEntry } from './test-seeds.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-sim-'));
@@ -24,7 +24,7 @@ function campaign(changes: Changes): Promise<SimCampaignResult> {
     jobs: 3,
     root,
     violationsMax: 1,
-    listRuns: true,
+    listsRuns: true,
     reproduce: (seed) => `again ${seed}`,
     observer: { running: () => {}, failed: () => {} },
     openPool: openBackwardsPool,
@@ -78,8 +78,8 @@ describe('a campaign in the simulation', () => {
     expect(report.reasons.join()).toContain('5 seeds were not run');
   });
 
-  it('has no list of runs without `listRuns`', async () => {
-    const { summary, report } = await campaign({ listRuns: false, seeds: [1, 2] });
+  it('has no list of runs without `listsRuns`', async () => {
+    const { summary, report } = await campaign({ listsRuns: false, seeds: [1, 2] });
     expect([summary.runs, report.seedCount]).toEqual([[], 2]);
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { SeedResult } from './seed-runner.ts';
-import { CampaignTally, KIND_CAMPAIGN_SEEDS_MIN, KIND_PLANNED_SEEDS_MIN } from './tally.ts';
-import { faultOf, seedOf } from './test-seeds.ts';
+import type { SeedResult } from './sim/seed-runner.ts';
+import { faultOf, seedOf } from './sim/test-seeds.ts';
+import { CampaignTally, KIND_CAMPAIGN_SEEDS_MIN, KIND_PLANNED_SEEDS_MIN, rulesOfSim } from './tally.ts';
 
 function tallyOf(results: readonly SeedResult[]): CampaignTally {
-  const tally = new CampaignTally();
+  const tally = new CampaignTally(rulesOfSim);
   for (const result of results) tally.add(result);
   return tally;
 }

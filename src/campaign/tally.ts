@@ -1,9 +1,18 @@
-import { type Outcome, type RunSummary, worstOutcome } from '../../core/index.ts';
-import { FaultCounts, type FaultTally, type VacuousSeed } from '../../report/index.ts';
-import type { SeedResult } from './seed-runner.ts';
+import { defined, type Outcome, type RunSummary, worstOutcome } from '../core/index.ts';
+import { FaultCounts, type FaultTally, type VacuousSeed } from '../report/index.ts';
+import type { CheckedRun } from './gate/index.ts';
+import type { SeedResult } from './sim/seed-runner.ts';
 
-/** If more than this share of the seeds is vacuous, the campaign is inconclusive. */
-const VACUOUS_SHARE_MAX = 0.05;
+export interface TallyRules {
+  /** If more than this share of the runs is vacuous, the campaign is inconclusive. */
+  readonly vacuousShareMax: number;
+  /** Whether the campaign is inconclusive if a kind of fault was planned often and never took effect. */
+  readonly requiresEachFaultKind: boolean;
+}
+
+const rulesOfRun: TallyRules = { vacuousShareMax: 0, requiresEachFaultKind: false };
+export const rulesOfSim: TallyRules = { vacuousShareMax: 0.05, requiresEachFaultKind: true };
+
 /** In a campaign of this many seeds, each kind of fault planned in `KIND_PLANNED_SEEDS_MIN` seeds or more must have been in force once. */
 export const KIND_CAMPAIGN_SEEDS_MIN = 200;
 export const KIND_PLANNED_SEEDS_MIN = 20;
@@ -16,21 +25,29 @@ interface TallyResult {
   readonly reasons: readonly string[];
 }
 
-/**
- * Decides the outcome of a campaign, from its seeds in order. Vacuous seeds count only if more than 5 % are vacuous. If a kind of fault was
- * planned often and never took effect, the campaign proves nothing about it. Keeps counts, not runs.
- */
+/** Decides the outcome of a campaign from those of its runs. Keeps counts, not runs. */
 export class CampaignTally {
+  readonly #rules: TallyRules;
   readonly #faults = new FaultCounts();
   readonly #vacuous: VacuousSeed[] = [];
   readonly #inconclusive: string[] = [];
   readonly #broken: string[] = [];
-  readonly #worst: Outcome[] = [];
+  #worst: Outcome = 'pass';
   seedCount = 0;
+  passCount = 0;
   violationCount = 0;
   vacuousCount = 0;
   brokenCount = 0;
   inconclusiveCount = 0;
+
+  constructor(rules: TallyRules = rulesOfRun) {
+    this.#rules = rules;
+  }
+
+  /** Adds a run with the outcome that the gate gives it. */
+  addChecked({ run, outcome }: CheckedRun, failure: SeedResult['failure']): void {
+    this.add({ run: { ...run, outcome }, vacuous: run.vacuous === true && outcome === 'inconclusive', ...defined({ failure }) });
+  }
 
   add({ run, vacuous, failure }: Pick<SeedResult, 'run' | 'vacuous' | 'failure'>): void {
     this.seedCount += 1;
@@ -40,9 +57,10 @@ export class CampaignTally {
       this.#vacuous.push(...atMost(LISTED_MAX - this.#vacuous.length, { seed: run.seed, reason: whyVacuous(run) }));
       return;
     }
-    this.#worst.splice(0, this.#worst.length, worstOutcome([...this.#worst, run.outcome]));
+    this.#worst = worstOutcome([this.#worst, run.outcome]);
     switch (run.outcome) {
       case 'pass':
+        this.passCount += 1;
         return;
       case 'violation':
         this.violationCount += 1;
@@ -72,11 +90,12 @@ export class CampaignTally {
 
   /** `leftOut`: the number of seeds that were not run because of an interrupt. */
   result(leftOut: number): TallyResult {
+    const { vacuousShareMax } = this.#rules;
     const reasons: string[] = [];
     const share = this.seedCount === 0 ? 0 : this.vacuousCount / this.seedCount;
-    if (share > VACUOUS_SHARE_MAX)
+    if (share > vacuousShareMax)
       reasons.push(
-        `${this.vacuousCount} of ${this.seedCount} seeds are vacuous (${percent(share)}): at most ${percent(VACUOUS_SHARE_MAX)} may be`,
+        `${this.vacuousCount} of ${this.seedCount} seeds are vacuous (${percent(share)}): at most ${percent(vacuousShareMax)} may be`,
       );
     for (const kind of this.#neverInForce())
       reasons.push(`no ${kind.kind} fault ever took effect, though ${kind.seeds} seeds planned one: the campaign proves nothing about it`);
@@ -84,11 +103,11 @@ export class CampaignTally {
     const campaign: readonly Outcome[] = reasons.length > 0 ? ['inconclusive'] : [];
     reasons.push(...withRest(this.#inconclusive, this.inconclusiveCount, 'inconclusive'));
     reasons.push(...withRest(this.#broken, this.brokenCount, 'broken'));
-    return { outcome: worstOutcome([...this.#worst, ...campaign]), reasons };
+    return { outcome: worstOutcome([this.#worst, ...campaign]), reasons };
   }
 
   #neverInForce(): readonly FaultTally[] {
-    if (this.seedCount < KIND_CAMPAIGN_SEEDS_MIN) return [];
+    if (!this.#rules.requiresEachFaultKind || this.seedCount < KIND_CAMPAIGN_SEEDS_MIN) return [];
     return this.faults().filter(({ seeds, inForce }) => seeds >= KIND_PLANNED_SEEDS_MIN && inForce === 0);
   }
 }

@@ -1,13 +1,13 @@
 /**
- * Carries out one run on real processes in a worker process (`worker-main.ts`). A process can hold only one cluster in namespaces, and
+ * Carries out one run on real processes in a worker process (`process-main.ts`). A process can hold only one cluster in namespaces, and
  * clusters that shared an event loop would delay each other's clients and proxies. Everything that the worker needs is sent over its IPC
  * channel, so no secret is in a file or a command line.
  */
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { FaultlineError, type Finding, type GatedEntry, packageUrl, type RunVerdict } from '../core/index.ts';
-import { type LocalRunOptions, spawnController } from '../run/index.ts';
+import { FaultlineError, type Finding, type GatedEntry, packageUrl, type RunVerdict } from '../../core/index.ts';
+import { type LocalRunOptions, spawnController } from '../../run/index.ts';
 
 export interface WorkerJob
   extends Pick<LocalRunOptions, 'plan' | 'root' | 'stopOnViolation' | 'keepsLatest' | 'environment' | 'remark' | 'scenarioBase'> {
@@ -43,8 +43,8 @@ export type FromWorker =
 const END_MAX_MS = 120_000;
 
 /** Settles when the worker has ended. Rejects if it gave no verdict; the guard of its run then removes the nodes. */
-export async function runInWorker(job: WorkerJob, events: WorkerEvents): Promise<RunVerdict> {
-  const child = spawnController(fileURLToPath(packageUrl('dist/src/campaign/worker-main.js')), job.plan.world);
+export async function runInProcess(job: WorkerJob, events: WorkerEvents): Promise<RunVerdict> {
+  const child = spawnController(fileURLToPath(packageUrl('dist/src/campaign/workers/process-main.js')), job.plan.world);
   let verdict: RunVerdict | undefined;
   let failure: FaultlineError | undefined;
   // The worker may have ended meanwhile.
