@@ -71,7 +71,7 @@ export class CountedRuns {
 
   add(index: number, { run, failure, rules }: RunResult): CheckedRun {
     const checked = this.gate.add(run);
-    this.tally.addChecked(checked, failure);
+    this.tally.add(checked, failure);
     this.list.add(checked.run, rules);
     if (this.#runs !== undefined) this.#runs[index] = checked.run;
     if (run.outcome === 'broken') this.#error ??= failure;

@@ -65,7 +65,7 @@ export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampa
       const checked = gate.add(withCurrentNextSteps(run));
       runs.add(checked.run);
       if (lineage[0]?.record.kind === 'run') outcomes.add(checked.outcome);
-      else tally.addChecked(checked, { code: 'harness-failed', message: run.headline ?? run.note ?? 'the harness failed' });
+      else tally.add(checked, { code: 'harness-failed', message: run.headline ?? run.note ?? 'the harness failed' });
     }
     reasons.push(...combined.reasons);
     open.push(...combined.left);

@@ -5,7 +5,7 @@ import { CampaignTally, KIND_CAMPAIGN_SEEDS_MIN, KIND_PLANNED_SEEDS_MIN, rulesOf
 
 function tallyOf(results: readonly SeedResult[]): CampaignTally {
   const tally = new CampaignTally(rulesOfSim);
-  for (const result of results) tally.add(result);
+  for (const { run, failure } of results) tally.add({ run, outcome: run.outcome }, failure);
   return tally;
 }
 
@@ -43,8 +43,8 @@ describe('a campaign', () => {
 
   it('names a few vacuous seeds, each with the shortest reason', () => {
     const reason = 'the run proves nothing: fault f1 (kill) never became active: no effect; 3 of 4 faults met no traffic';
-    const run = { ...seedOf(3, 'inconclusive').run, checkers: { vacuity: { verdict: 'unknown', reason } } } as const;
-    expect(tallyOf([seedOf(1, 'pass'), { ...seedOf(3, 'inconclusive', { vacuous: true }), run }]).vacuous).toEqual([
+    const run = { ...seedOf(3, 'inconclusive', { vacuous: true }).run, checkers: { vacuity: { verdict: 'unknown', reason } } } as const;
+    expect(tallyOf([seedOf(1, 'pass'), { ...seedOf(3, 'inconclusive'), run }]).vacuous).toEqual([
       { seed: 3, reason: '3 of 4 faults met no traffic' },
     ]);
     expect(tallyOf(seeds(9, vacuousUpTo(9))).vacuous.map(({ seed }) => seed)).toEqual([1, 2, 3, 4, 5]);

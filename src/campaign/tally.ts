@@ -1,7 +1,6 @@
-import { defined, type Outcome, type RunSummary, worstOutcome } from '../core/index.ts';
+import { type CampaignSummary, type Outcome, type RunSummary, worstOutcome } from '../core/index.ts';
 import { FaultCounts, type FaultTally, type VacuousSeed } from '../report/index.ts';
 import type { CheckedRun } from './gate/index.ts';
-import type { SeedResult } from './sim/seed-runner.ts';
 
 export interface TallyRules {
   /** If more than this share of the runs is vacuous, the campaign is inconclusive. */
@@ -44,21 +43,17 @@ export class CampaignTally {
     this.#rules = rules;
   }
 
-  /** Adds a run with the outcome that the gate gives it. */
-  addChecked({ run, outcome }: CheckedRun, failure: SeedResult['failure']): void {
-    this.add({ run: { ...run, outcome }, vacuous: run.vacuous === true && outcome === 'inconclusive', ...defined({ failure }) });
-  }
-
-  add({ run, vacuous, failure }: Pick<SeedResult, 'run' | 'vacuous' | 'failure'>): void {
+  /** `outcome`: how the run counts, after the gate. */
+  add({ run, outcome }: CheckedRun, failure?: CampaignSummary['error']): void {
     this.seedCount += 1;
     this.#faults.add(run.faults);
-    if (vacuous) {
+    if (run.vacuous === true && outcome === 'inconclusive') {
       this.vacuousCount += 1;
       this.#vacuous.push(...atMost(LISTED_MAX - this.#vacuous.length, { seed: run.seed, reason: whyVacuous(run) }));
       return;
     }
-    this.#worst = worstOutcome([this.#worst, run.outcome]);
-    switch (run.outcome) {
+    this.#worst = worstOutcome([this.#worst, outcome]);
+    switch (outcome) {
       case 'pass':
         this.passCount += 1;
         return;
@@ -74,7 +69,7 @@ export class CampaignTally {
         this.#broken.push(...atMost(LISTED_MAX - this.#broken.length, `seed ${run.seed}: ${failure?.message ?? 'the harness failed'}`));
         return;
       default:
-        return run.outcome satisfies never;
+        return outcome satisfies never;
     }
   }
 

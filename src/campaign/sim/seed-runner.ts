@@ -95,8 +95,6 @@ const MESSAGE_CHARS_MAX = 2000;
 export interface SeedResult {
   /** Without `dir`. `reproduce` is empty until the campaign sets it. */
   readonly run: RunSummary;
-  /** Whether the run is inconclusive only because too little happened. */
-  readonly vacuous: boolean;
   /** The finding that describes the violation. */
   readonly finding?: SeedFinding;
   /** Only for a violation, with `stopOnViolation`. */
@@ -129,7 +127,7 @@ function seedResult(
   measured = false,
 ): SeedResult {
   const { dir: _, figures, headline, explanation, goals = [], scenarios, ...summary } = summarize(verdict);
-  const { outcome, faults, vacuous } = summary;
+  const { outcome, faults } = summary;
   const finding = firstFinding(verdict);
   const keptGoals = plan.aims === undefined ? storedDataGoals(plan.workload) : goals;
   return {
@@ -143,7 +141,6 @@ function seedResult(
       ...(explanation === undefined ? {} : { explanation: cut(explanation) }),
       ...(measured ? defined({ figures }) : {}),
     },
-    vacuous: vacuous === true,
     ...defined({ finding }),
     ...(outcome === 'broken'
       ? { failure: { code: verdict.code ?? 'harness-failed', message: cut(verdict.reason ?? 'the harness failed') } }
@@ -173,7 +170,6 @@ export function brokenSeed(seed: number, plan: string, error: unknown): SeedResu
       headline,
       explanation: cut(more),
     },
-    vacuous: false,
     failure: { code, message: cut(message) },
     eventCount: 0,
     virtualMs: 0,

@@ -1,11 +1,15 @@
-import type { FaultReport, FaultState, Outcome, RunSummary } from '../../core/index.ts';
+import { defined, type FaultReport, type FaultState, type Outcome, type RunSummary } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { SeedPool, SeedPoolOptions } from '../workers/thread.ts';
 import { type SeedResult, SeedRunner } from './seed-runner.ts';
 
 /** A made-up result of a seed. */
-export function seedOf(seed: number, outcome: Outcome, more: Partial<SeedResult> & { faults?: readonly FaultReport[] } = {}): SeedResult {
-  const { faults = [], ...rest } = more;
+export function seedOf(
+  seed: number,
+  outcome: Outcome,
+  more: Partial<SeedResult> & Partial<Pick<RunSummary, 'faults' | 'vacuous'>> = {},
+): SeedResult {
+  const { faults = [], vacuous, ...rest } = more;
   const run: RunSummary = {
     seed,
     outcome,
@@ -14,8 +18,9 @@ export function seedOf(seed: number, outcome: Outcome, more: Partial<SeedResult>
     ops: { ok: 1, fail: 0, info: 0 },
     faults,
     reproduce: '',
+    ...defined({ vacuous }),
   };
-  return { run, vacuous: false, eventCount: 10, virtualMs: 1000, ...rest };
+  return { run, eventCount: 10, virtualMs: 1000, ...rest };
 }
 
 export function faultOf(kind: FaultReport['kind'], state: FaultState): FaultReport {

@@ -15,7 +15,7 @@ import {
 import type { RunResult } from '../campaign-result.ts';
 import { Gate } from '../gate/index.ts';
 import { type PlannedRuns, positionOf, type RunPosition } from '../planned-runs.ts';
-import { openPool, type Pool, type PoolWorker, type Request } from './pool.ts';
+import { openPool, type Pool } from './pool.ts';
 import { runInProcess } from './process.ts';
 
 export interface PlanPoolOptions {
@@ -55,122 +55,105 @@ export interface Attempt {
 /** How often the pool looks whether the machine has room for another worker process. */
 const LOOK_MS: Ms = 250;
 
-/** `uncaught`: a module threw in a worker process, outside of its run. */
-export function openPlanPool(options: PlanPoolOptions, uncaught: (error: FaultlineError) => void): Pool<Attempt, RunResult> {
-  const { jobs } = options;
-  const pool = openPool<Attempt, RunResult, PlanWorker>(
-    () => jobs?.now ?? 1,
-    () => new PlanWorker(options, uncaught),
-  );
-  const look = (): void => jobs?.observe(pool.busy().length, pool.busy().filter(({ isLoaded }) => isLoaded).length);
-  const timer = jobs === undefined ? undefined : setInterval(look, LOOK_MS);
-  return { ...pool, close: async () => clearInterval(timer) };
+/** A run that goes on. Only one in a worker process has its folder here, and whether its load has begun. */
+interface ActiveRun extends Attempt {
+  readonly signal: AbortSignal;
+  dir?: string;
+  isLoaded?: boolean;
 }
 
-class PlanWorker implements PoolWorker<Attempt, RunResult> {
-  readonly batchSize = 1;
-  /** Whether the load of the run in its worker process has begun. */
-  isLoaded = false;
-  readonly #options: PlanPoolOptions;
-  readonly #uncaught: (error: FaultlineError) => void;
-  /** The folder of the run in its worker process. */
-  #dir: string | undefined;
-  /** Set while its run can be interrupted. */
-  #interrupt: ((why: string) => void) | undefined;
-  #whyInterrupted: string | undefined;
+/** A module threw in a worker process, outside of its run. */
+type ReportUncaught = (error: FaultlineError) => void;
 
-  constructor(options: PlanPoolOptions, uncaught: (error: FaultlineError) => void) {
-    this.#options = options;
-    this.#uncaught = uncaught;
+export function openPlanPool(options: PlanPoolOptions, uncaught: ReportUncaught): Pool<Attempt, RunResult> {
+  const { jobs } = options;
+  const active = new Set<ActiveRun>();
+  const look = (): void => jobs?.observe(active.size, [...active].filter(({ isLoaded }) => isLoaded).length);
+  const timer = jobs === undefined ? undefined : setInterval(look, LOOK_MS);
+  const pool = openPool(
+    () => jobs?.now ?? 1,
+    () => ({ run }),
+  );
+  return { ...pool, close: async () => clearInterval(timer) };
+
+  async function run(attempt: Attempt, signal: AbortSignal): Promise<RunResult> {
+    const begun = { ...attempt, signal };
+    active.add(begun);
+    const result = await carryOut(begun, options, uncaught).then(resultOf, (error: unknown) => brokenResult(begun, options, error));
+    active.delete(begun);
+    return result;
   }
+}
 
-  async run(batch: readonly Request<Attempt, RunResult>[]): Promise<[]> {
-    for (const { job, resolve } of batch) {
-      this.isLoaded = false;
-      this.#dir = undefined;
-      resolve(await this.#carryOut(job).then(resultOf, (error: unknown) => this.#brokenResult(job, error)));
-      this.#interrupt = undefined;
-    }
-    return [];
+async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: ReportUncaught): Promise<RunVerdict> {
+  const { runs, root, stopOnViolation, keepsLatest, keepRunning, observer, environment, jobs } = options;
+  const { index, remark, signal } = run;
+  const { expansion, reproduce, scenarioBase } = runs.at(index);
+  const { plan } = expansion;
+  const position = positionOf(runs, index);
+  const gated = options.gated?.filter(({ name }) => name === plan.name) ?? [];
+  const askGate: LocalRunOptions['askGate'] = (summary) => new Gate(gated).judgeAlone(summary);
+  if (!worldNamed(plan.world).realProcesses) {
+    observer.started?.(position, undefined);
+    const simulation = { expansion, root, reproduce, scenarioBase, askGate, warn: printWarning };
+    return await inNewTask(expansion.system, () => simulateRun(simulation).verdict);
   }
-
-  interrupt(why: string): void {
-    this.#whyInterrupted = why;
-    this.#interrupt?.(why);
-  }
-
-  async #carryOut({ index, remark }: Attempt): Promise<RunVerdict> {
-    const { runs, root, stopOnViolation, keepsLatest, keepRunning, observer, environment, jobs } = this.#options;
-    const { expansion, reproduce, scenarioBase } = runs.at(index);
-    const { plan } = expansion;
-    const position = positionOf(runs, index);
-    const gated = this.#options.gated?.filter(({ name }) => name === plan.name) ?? [];
-    const gate = new Gate(gated);
-    const askGate = gate.judgeAlone.bind(gate);
-    if (!worldNamed(plan.world).realProcesses) {
-      observer.started?.(position, undefined);
-      const options = { expansion, root, reproduce, scenarioBase, askGate, warn: printWarning };
-      return await inNewTask(expansion.system, () => simulateRun(options).verdict);
-    }
-    const common = { root, stopOnViolation, ...defined({ environment, keepsLatest, remark, scenarioBase }) };
-    const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
-    const running = (interrupt: (why: string) => void, progress?: () => RunProgress): void => {
-      this.#interrupt = interrupt;
-      observer.running?.(position, progress);
-      // The signal may have come while the run was being prepared.
-      if (this.#whyInterrupted !== undefined) interrupt(this.#whyInterrupted);
-    };
-    // A run whose nodes are kept running has finished, so a signal does not interrupt it.
-    const hold: LocalRunOptions['keepRunning'] =
-      keepRunning &&
-      ((cluster) => {
-        this.#interrupt = undefined;
-        return keepRunning(cluster);
-      });
-    if (jobs === undefined)
-      return await runLocally({
-        ...{ ...expansion, ...common, reproduce, askGate, found, ...defined({ keepRunning: hold }) },
-        started: (dir) => observer.started?.(position, dir),
-        control: ({ interrupt, progress }) => running(interrupt, progress),
-      });
-    const job = { ...common, plan, gated };
-    return await runInProcess(job, {
-      found,
-      uncaught: this.#uncaught,
-      spawned: running,
-      started: (dir) => {
-        this.#dir = dir;
-        observer.started?.(position, dir);
-        return reproduce(dir);
-      },
-      loaded: () => {
-        this.isLoaded = true;
-      },
+  const common = { root, stopOnViolation, ...defined({ environment, keepsLatest, remark, scenarioBase }) };
+  const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
+  const running = (interrupt: (why: string) => void, progress?: () => RunProgress): void => {
+    signal.onabort = () => interrupt(String(signal.reason));
+    observer.running?.(position, progress);
+    // The signal may have come while the run was being prepared.
+    if (signal.aborted) interrupt(String(signal.reason));
+  };
+  // A run whose nodes are kept running has finished, so a signal does not interrupt it.
+  const hold: LocalRunOptions['keepRunning'] =
+    keepRunning &&
+    ((cluster) => {
+      signal.onabort = null;
+      return keepRunning(cluster);
     });
-  }
-
-  /** The run could not begin, or its worker process has ended early. The folder of the latter stays as it is, for `check`. */
-  #brokenResult({ index }: Attempt, error: unknown): RunResult {
-    const { runs, environment = {} } = this.#options;
-    const { expansion, reproduce } = runs.at(index);
-    const dir = this.#dir;
-    const verdict = buildVerdict({
-      plan: expansion.plan,
-      ...defined({ dir }),
-      startedAt: new Date(),
-      durationMs: 0,
-      results: {},
-      history: [],
-      faults: [],
-      reproduce: reproduce(dir),
-      remarks: [],
-      broken: new FaultlineError(
-        error instanceof FaultlineError ? error.code : 'harness-failed',
-        new Secrets(environment).mask(error instanceof Error ? error.message : String(error)),
-      ),
+  if (jobs === undefined)
+    return await runLocally({
+      ...{ ...expansion, ...common, reproduce, askGate, found, ...defined({ keepRunning: hold }) },
+      started: (dir) => observer.started?.(position, dir),
+      control: ({ interrupt, progress }) => running(interrupt, progress),
     });
-    return dir === undefined ? { ...resultOf(verdict), startError: error } : resultOf({ ...verdict, noReport: true });
-  }
+  const job = { ...common, plan, gated };
+  return await runInProcess(job, {
+    found,
+    uncaught,
+    spawned: running,
+    started(dir) {
+      run.dir = dir;
+      observer.started?.(position, dir);
+      return reproduce(dir);
+    },
+    loaded() {
+      run.isLoaded = true;
+    },
+  });
+}
+
+/** The run could not begin, or its worker process has ended early. The folder of the latter stays as it is, for `check`. */
+function brokenResult({ index, dir }: ActiveRun, { runs, environment = {} }: PlanPoolOptions, error: unknown): RunResult {
+  const { expansion, reproduce } = runs.at(index);
+  const verdict = buildVerdict({
+    plan: expansion.plan,
+    ...defined({ dir }),
+    startedAt: new Date(),
+    durationMs: 0,
+    results: {},
+    history: [],
+    faults: [],
+    reproduce: reproduce(dir),
+    remarks: [],
+    broken: new FaultlineError(
+      error instanceof FaultlineError ? error.code : 'harness-failed',
+      new Secrets(environment).mask(error instanceof Error ? error.message : String(error)),
+    ),
+  });
+  return dir === undefined ? { ...resultOf(verdict), startError: error } : resultOf({ ...verdict, noReport: true });
 }
 
 function resultOf(verdict: RunVerdict): RunResult {

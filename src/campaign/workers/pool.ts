@@ -1,6 +1,6 @@
 /**
- * The pool of workers. It queues jobs, starts workers as it needs them, and hands each a batch. A worker is a thread that simulates seeds
- * (`thread.ts`), or carries out plans in a process (`plan-worker.ts`).
+ * The pool of workers. It queues jobs, opens workers as it needs them, and gives each one job at a time. A worker simulates seeds in a
+ * thread (`thread.ts`), or carries out plans in a process (`plan-worker.ts`).
  */
 
 /** Jobs begin in the order of the calls, and end in any order. */
@@ -12,19 +12,16 @@ export interface Pool<Job, Result> {
   close(): Promise<void>;
 }
 
+/** `start` and `run` reject only if workers cannot run at all. */
 export interface PoolWorker<Job, Result> {
-  /** How many jobs its next batch may have. */
-  readonly batchSize: number;
-  /** Resolves with the requests that it has not begun, when it can take another batch. Rejects if workers cannot run at all. */
-  run(batch: readonly Request<Job, Result>[]): Promise<readonly Request<Job, Result>[]>;
-  /** Jobs of its batch at this position or later must not begin. */
-  limit?(count: number): void;
-  /** Ends the job that has begun in good order, with a result. */
-  interrupt?(why: string): void;
+  /** Called before each job. Resolves when the job can begin at once: until then, it stays in the queue. */
+  start?(): Promise<void>;
+  /** `signal` asks to end the job in good order, with a result. Its reason is a text. */
+  run(job: Job, signal: AbortSignal): Promise<Result>;
   close?(): Promise<void>;
 }
 
-export interface Request<Job, Result> {
+interface Request<Job, Result> {
   /** In the order of the calls, from 0. */
   readonly position: number;
   readonly job: Job;
@@ -33,21 +30,18 @@ export interface Request<Job, Result> {
 }
 
 /** `size`: how many workers may be busy now. */
-export function openPool<Job, Result, Worker extends PoolWorker<Job, Result>>(
-  size: () => number,
-  startWorker: () => Worker,
-): Pool<Job, Result> & { busy(): Worker[] } {
-  const idle: Worker[] = [];
-  const batches = new Map<Worker, readonly Request<Job, Result>[]>();
+export function openPool<Job, Result>(size: () => number, openWorker: () => PoolWorker<Job, Result>): Pool<Job, Result> {
+  const idle: PoolWorker<Job, Result>[] = [];
+  const busy = new Map<PoolWorker<Job, Result>, AbortController>();
   const waiting: Request<Job, Result>[] = [];
   let requestCount = 0;
+  let startingCount = 0;
   let allowedCount = Number.POSITIVE_INFINITY;
   let failure: unknown;
-  return { run, limit, close, busy };
+  return { run, limit, close };
 
   function run(job: Job): Promise<Result | undefined> {
     return new Promise((resolve, reject) => {
-      if (failure !== undefined) return reject(failure);
       waiting.push({ position: requestCount++, job, resolve, reject });
       feed();
     });
@@ -55,45 +49,38 @@ export function openPool<Job, Result, Worker extends PoolWorker<Job, Result>>(
 
   function limit(count: number, why?: string): void {
     allowedCount = Math.min(allowedCount, count);
-    for (const worker of busy()) {
-      worker.limit?.(allowedCount);
-      if (why !== undefined) worker.interrupt?.(why);
-    }
     feed();
+    if (why !== undefined) for (const interruption of busy.values()) interruption.abort(why);
   }
 
   async function close(): Promise<void> {
-    allowedCount = 0;
-    await Promise.all([...idle, ...busy()].map((worker) => worker.close?.()));
-  }
-
-  function busy(): Worker[] {
-    return [...batches.keys()];
-  }
-
-  function feed(): void {
-    while ((waiting.at(-1)?.position ?? -1) >= allowedCount) waiting.pop()?.resolve(undefined);
-    while (waiting.length > 0 && batches.size < size()) {
-      const worker = idle.pop() ?? startWorker();
-      // A batch leaves the other workers their share of the waiting jobs.
-      const batch = waiting.splice(0, Math.min(worker.batchSize, Math.ceil(waiting.length / size())));
-      runBatch(worker, batch).catch(fail);
-    }
-  }
-
-  async function runBatch(worker: Worker, batch: readonly Request<Job, Result>[]): Promise<void> {
-    batches.set(worker, batch);
-    const unbegun = await worker.run(batch);
-    batches.delete(worker);
-    idle.push(worker);
-    waiting.push(...unbegun);
-    if (unbegun.length > 0) waiting.sort((a, b) => a.position - b.position);
-    feed();
-  }
-
-  function fail(error: unknown): void {
-    failure ??= error;
-    for (const { reject } of [...waiting, ...[...batches.values()].flat()]) reject(failure);
     limit(0);
+    await Promise.all([...idle, ...busy.keys()].map((worker) => worker.close?.()));
+  }
+
+  /** Skips the jobs beyond the limit, and finds workers for the others. */
+  function feed(): void {
+    if (failure !== undefined) for (const { reject } of waiting.splice(0)) reject(failure);
+    while ((waiting.at(-1)?.position ?? -1) >= allowedCount) waiting.pop()?.resolve(undefined);
+    while (waiting.length > startingCount && busy.size < size()) void runNext(idle.pop() ?? openWorker());
+  }
+
+  async function runNext(worker: PoolWorker<Job, Result>): Promise<void> {
+    let request: Request<Job, Result> | undefined;
+    const interruption = new AbortController();
+    busy.set(worker, interruption);
+    try {
+      startingCount += 1;
+      await worker.start?.();
+      startingCount -= 1;
+      request = waiting.shift();
+      request?.resolve(await worker.run(request.job, interruption.signal));
+    } catch (error) {
+      failure ??= error;
+      request?.reject(failure);
+    }
+    busy.delete(worker);
+    idle.push(worker);
+    feed();
   }
 }
