@@ -29,8 +29,11 @@ export interface CampaignResult {
   readonly listed?: { readonly runs: readonly RunSummary[]; readonly beyond: RunsBeyond };
 }
 
+export type CountedCampaign = CampaignResult & { readonly counted: CountedRuns };
+
 /** What a worker has made of a run. */
-export interface RunResult extends Pick<SeedResult, 'run' | 'failure' | 'finding' | 'rules'> {
+export interface RunResult extends Partial<SeedResult> {
+  readonly run: RunSummary;
   /** A thread sends none, because a campaign may have a million seeds. */
   readonly verdict?: RunVerdict;
   /** Present if the run could not begin. */
@@ -83,7 +86,7 @@ export class CountedRuns {
   }
 
   /** The tally's outcome is the campaign's, unless the gate fails. Runs that were left out prove nothing. */
-  conclude(plannedCount: number, left: CampaignResult['left'], leftBecause: string | undefined): CampaignResult {
+  conclude(plannedCount: number, left: CampaignResult['left'], leftBecause: string | undefined): CountedCampaign {
     const { gate, tally, failure } = this;
     const leftCount = plannedCount - tally.seedCount;
     const reasons = leftCount > 0 ? [describeLeftRuns(leftCount, leftBecause)] : this.describeAllSkipped();
@@ -98,6 +101,7 @@ export class CountedRuns {
     const runs = Object.values(this.#runs ?? []);
     return {
       summary: { ...checked, exitCode, runs, ...defined({ error }) },
+      counted: this,
       left,
       ...defined({ leftBecause }),
       reasons: [...reasons, ...describeOpenGoals(checked)],

@@ -11,7 +11,7 @@ export {
   renderCampaignPage,
   selectionOf,
 } from './campaign-record.ts';
-export { type CampaignResult, campaignOf, overviewOf } from './campaign-result.ts';
+export { type CampaignResult, type CountedCampaign, campaignOf, overviewOf } from './campaign-result.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
 export { deepSeedOf } from './explore/deep.ts';
 export {
@@ -44,8 +44,9 @@ export {
   movePlan,
   type RecordedRun,
   replayRun,
-  runSimCampaign,
-  type SimObserver,
+  type SimJob,
+  type SimPreset,
   searchSeeds,
+  simPreset,
   type Trial,
 } from './sim/index.ts';

@@ -14,7 +14,7 @@ export interface PlannedRun {
 
 /** The runs may be millions, so their plans need not exist before they begin. */
 export interface PlannedRuns {
-  readonly count: number;
+  count(): number;
   /** The plans that exist before the campaign begins. */
   readonly plans: readonly Plan[];
   nameOf(index: number): RunName;
@@ -37,9 +37,7 @@ export interface RunPosition extends Pick<PlannedRun, 'strategy'> {
 export function listRuns(first: readonly PlannedRun[], more?: Iterator<PlannedRun, void>): PlannedRuns {
   const runs = [...first];
   return {
-    get count() {
-      return runs.length;
-    },
+    count: () => runs.length,
     plans: first.map(({ expansion }) => expansion.plan),
     nameOf(index) {
       const { name, seed } = at(index).expansion.plan;
@@ -63,5 +61,5 @@ export function listRuns(first: readonly PlannedRun[], more?: Iterator<PlannedRu
 
 export function positionOf(runs: PlannedRuns, index: number): RunPosition {
   const { expansion, strategy } = runs.at(index);
-  return { plan: expansion.plan, strategy, number: index + 1, count: runs.extend === undefined ? runs.count : undefined };
+  return { plan: expansion.plan, strategy, number: index + 1, count: runs.extend === undefined ? runs.count() : undefined };
 }

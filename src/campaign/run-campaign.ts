@@ -6,7 +6,7 @@ import { basename } from 'node:path';
 import { FaultlineError, type Ms, type Outcome, type RunName, type RunSummary, type RunVerdict, worldNamed } from '../core/index.ts';
 import { causeOfFailure, plural } from '../report/index.ts';
 import { catchingUncaught, inNewTask, requireEnvironment, Secrets, whyRepeatAlone } from '../run/index.ts';
-import { type CampaignResult, CountedRuns, type CountOptions, type RunResult } from './campaign-result.ts';
+import { type CountedCampaign, CountedRuns, type CountOptions, type RunResult } from './campaign-result.ts';
 import { positionOf, type RunPosition } from './planned-runs.ts';
 import { schedule, type Task } from './schedule.ts';
 import { keepRun } from './sim/seed-runner.ts';
@@ -49,6 +49,8 @@ export interface CampaignOptions extends PlanPoolOptions, CountOptions {
 export interface CampaignObserver extends RunObserver {
   /** The harness failed outside of any run. */
   failed?(message: string): void;
+  /** A worker has given a result, which may never count. */
+  returned?(result: RunResult): void;
   /** A violation or a broken run has counted. Unlike `result`, `run` has the folder that was kept. */
   failingCounted?(run: RunSummary, result: RunResult): void;
   /** Only if the worker gave a verdict. That has `expected` if the suite expects its violation. */
@@ -61,7 +63,7 @@ export interface CampaignObserver extends RunObserver {
  * Carries out runs, each in its world, and checks each by itself. Other requirements of the suite are checked over all runs. Throws bad
  * input if a value for `--env` is missing that a plan needs, and `FaultlineError` if workers cannot run at all.
  */
-export async function runCampaign(options: CampaignOptions): Promise<CampaignResult & { readonly counted: CountedRuns }> {
+export async function runCampaign(options: CampaignOptions): Promise<CountedCampaign> {
   const { observer, runs, environment = {} } = options;
   for (const plan of runs.plans) requireEnvironment(plan, environment);
   const counted = new CountedRuns(options);
@@ -74,8 +76,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignRes
     observer.failed?.(error.message);
   };
   const pool = options.pool ?? openPlanPool(options, reportUncaught);
-  const result = await catchingUncaught(modules, reportUncaught, () => new Campaign(options, pool, counted).run());
-  return { ...result, counted };
+  return await catchingUncaught(modules, reportUncaught, () => new Campaign(options, pool, counted).run());
 }
 
 const BROKEN_IN_A_ROW_MAX = 3;
@@ -107,9 +108,9 @@ class Campaign {
     this.#counted = counted;
   }
 
-  async run(): Promise<CampaignResult> {
+  async run(): Promise<CountedCampaign> {
     const { runs } = this.#options;
-    const firstCount = runs.count;
+    const firstCount = runs.count();
     await this.#carryOutAll().finally(() => this.#pool.close());
     for (const [index, result] of this.#unstarted) {
       // Without any result, the error is thrown as it is. Otherwise it must not hide what other runs have shown.
@@ -118,7 +119,7 @@ class Campaign {
     }
     const isSpent = this.#stopReason === undefined && !this.#hasTime;
     if (isSpent) this.#stopReason = 'its budget was spent (--budget)';
-    const plannedCount = isSpent ? Math.max(this.#begunCount, firstCount) : runs.count;
+    const plannedCount = isSpent ? Math.max(this.#begunCount, firstCount) : runs.count();
     return this.#counted.conclude(plannedCount, () => this.#left(plannedCount), this.#stopReason);
   }
 
@@ -153,12 +154,12 @@ class Campaign {
       if (this.#isRepeating) return this.#repeats.shift();
     }
     if (this.#isRepeating || this.#repeats.length > 0) return undefined;
-    if (runningCount >= runsAheadMax || this.#begunCount >= runs.count) return undefined;
+    if (runningCount >= runsAheadMax || this.#begunCount >= runs.count()) return undefined;
     if (!this.#hasTime && !finishesPlanned) return undefined;
     const index = this.#begunCount++;
     this.#uncounted.add(index);
     // A further run is always planned, so a campaign that is interrupted or killed has a missing run, and is no pass.
-    if (this.#hasTime && this.#begunCount === runs.count) runs.extend?.();
+    if (this.#hasTime && this.#begunCount === runs.count()) runs.extend?.();
     return { index };
   }
 
@@ -171,7 +172,9 @@ class Campaign {
   /** If the first violation ends the campaign, later runs are skipped while it waits to be counted. */
   async #runInPool(attempt: Attempt): Promise<RunResult | undefined> {
     const result = await this.#pool.run(attempt);
-    const isViolation = result !== undefined && this.#counted.gate.countedOutcome(result.run) === 'violation';
+    if (result === undefined) return undefined;
+    this.#options.observer.returned?.(result);
+    const isViolation = this.#counted.gate.countedOutcome(result.run) === 'violation';
     if (isViolation && this.#options.violationsMax === 1) this.#pool.limit(attempt.index + 1);
     return result;
   }
@@ -256,7 +259,7 @@ class Campaign {
 
   #keep(): void {
     const { keep, runs } = this.#options;
-    keep?.(this.#counted.list.runs, () => this.#left(runs.count));
+    keep?.(this.#counted.list.runs, () => this.#left(runs.count()));
   }
 
   /** The planned runs without a result, in order. */

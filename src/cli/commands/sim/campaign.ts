@@ -1,8 +1,8 @@
 /** The implementation of `faultline sim`, loaded only when the command runs. */
 
-import { definitionOf, gatedEntries, runSimCampaign, type SimObserver, selectionOf, strategyOfSeed } from '../../../campaign/index.ts';
-import { brief, defined } from '../../../core/index.ts';
-import { type CampaignReport, formatCampaign, oneLine, quote, readable, simProgressLine } from '../../../report/index.ts';
+import { definitionOf, gatedEntries, runCampaign, type SimJob, selectionOf, simPreset, strategyOfSeed } from '../../../campaign/index.ts';
+import { defined } from '../../../core/index.ts';
+import { type CampaignReport, formatCampaign, quote } from '../../../report/index.ts';
 import { busyJobsOf } from '../../../run/index.ts';
 import { countSeeds } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
@@ -14,8 +14,9 @@ import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, s
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { withRelativeDir } from '../../output/job-log.ts';
 import { missedBugHint } from '../../output/missed-bug.ts';
-import { type Progress, withProgress } from '../../output/progress.ts';
+import { withProgress } from '../../output/progress.ts';
 import { campaignReporters, parseReporters, textsOf } from '../../output/reporters.ts';
+import { createSeedView } from '../../output/seed-view.ts';
 import { campaignSeeds, drawFirstSeed, seedsToRun } from './seeds.ts';
 
 export async function sim(suite: string | undefined, flags: SimFlags): Promise<number> {
@@ -30,22 +31,20 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const search = { systems: subject.systems, isBuiltIn: suite === undefined, firstSeed: allSeeds[0]?.first ?? 0 };
   const strategy = entries.map((entry) => simStrategiesOf(entry, flags, search));
   const isSingle = narrowsToOne(subject.entries, flags);
-  const reproduce = (seed: number, dir: string | undefined, index: number): string => {
-    if (dir !== undefined && entries.length > 1 && !isSingle) return `npx faultline replay ${quote(dir)}`;
+  const jobOf = ({ seed, entry: index }: SimJob) => {
     const entry = entries[index];
     const strategies = strategy[index];
     if (entry === undefined || strategies === undefined) throw new Error(`the campaign has no entry ${index}`);
-    const explore = strategyOfSeed(strategies, seed);
+    return { entry, seed, explore: strategyOfSeed(strategies, seed) };
+  };
+  const reproduce = (job: SimJob, dir: string | undefined): string => {
+    if (dir !== undefined && entries.length > 1 && !isSingle) return `npx faultline replay ${quote(dir)}`;
+    const { entry, seed, explore } = jobOf(job);
     const same = { ...narrowedTo(entry, flags), ...(explore !== strategyOf(entry, flags) && { explore }) };
     return reproduceSeed(suite, same, seed, isSingle ? undefined : patternOf({ entry, seed }));
   };
-  const scenarioBase = (seed: number, index: number): string | undefined => {
-    const entry = entries[index];
-    const strategies = strategy[index];
-    if (entry === undefined || strategies === undefined) return undefined;
-    const job = { entry, seed, explore: strategyOfSeed(strategies, seed) };
-    return scenarioBaseOf(suite === undefined ? [] : [suite], { ...flags, world: 'simulated' }, subject.entries, job, 'simulated');
-  };
+  const scenarioBase = (job: SimJob): string | undefined =>
+    scenarioBaseOf(suite === undefined ? [] : [suite], { ...flags, world: 'simulated' }, subject.entries, jobOf(job), 'simulated');
   const gated = gatedEntries(entries, {
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
     world: 'simulated',
@@ -66,28 +65,29 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const output = new CampaignOutput({ kind: 'sim', ...identity }, flags, reporters);
   // Only a shard has a record: a whole campaign that passed leaves no file, so a merge would count an older failure instead.
   if (shard !== undefined) output.keep([], () => seeds.flatMap((seed) => entries.map((entry) => ({ plan: entry.name, seed }))));
-  const result = await withProgress((progress) =>
-    runSimCampaign({
-      subject: { entries, strategy, fixed: fixedBy(suite, flags) },
-      systems: subject.systems,
-      gated,
-      isPart: (shard?.count ?? 1) > 1,
-      seeds,
-      jobs: busyJobsOf(flags.jobs),
-      ...defined({ budgetMs }),
-      root: flags.results,
-      violationsMax,
-      listsRuns: shard !== undefined || reporters.some(({ name }) => name !== 'text'),
-      reproduce,
-      scenarioBase,
-      signal: progress.signal,
-      observer: showSeeds(progress),
-    }),
-  );
-  const hasFolders = result.listed?.runs.some(({ dir }) => dir !== undefined) === true;
-  const hasPage = result.report.seedCount > 1 && (shard !== undefined || hasFolders);
-  return await output.end(result, hasPage, ({ page }) => {
-    const shown = withRelativeDirs({ ...result.report, ...defined({ page }) });
+  const preset = simPreset({
+    subject: { entries, strategy, fixed: fixedBy(suite, flags) },
+    systems: subject.systems,
+    seeds,
+    jobs: busyJobsOf(flags.jobs),
+    budgetMs,
+    reproduce,
+    scenarioBase,
+  });
+  const isPart = (shard?.count ?? 1) > 1;
+  const listsRuns = shard !== undefined || reporters.some(({ name }) => name !== 'text');
+  const { result, report } = await withProgress(async (progress) => {
+    const options = { ...preset, root: flags.results, signal: progress.signal, gated, isPart, violationsMax, listsRuns };
+    const view = createSeedView(progress, options);
+    const result = await runCampaign({ ...options, observer: view.observer });
+    return { result, report: view.report(result) };
+  });
+  const listed = result.counted.list;
+  const hasFolders = listed.runs.some(({ dir }) => dir !== undefined);
+  const hasPage = report.seedCount > 1 && (shard !== undefined || hasFolders);
+  const summary = { ...result.summary, rates: report.rates };
+  return await output.end({ ...result, summary, reasons: report.reasons, listed }, hasPage, ({ page }) => {
+    const shown = withRelativeDirs({ ...report, ...defined({ page }) });
     return textsOf((options) => formatCampaign(shown, options) + missedBugHint(flags.bug, shown), flags.verbose);
   });
 }
@@ -109,23 +109,4 @@ export function reproduceSeed(suite: string | undefined, flags: SubjectFlags, se
     ['--seed', seed],
     ['--grep', grep],
   ])}`;
-}
-
-/** At most this many failing seeds are printed when they fail. The others are counted. */
-const FAILURES_SHOWN_MAX = 10;
-const MESSAGE_CHARS_MAX = 200;
-
-function showSeeds(progress: Progress): SimObserver {
-  let failureCount = 0;
-  return {
-    running: (state) => progress.show((style) => simProgressLine(state(), style)),
-    failed(run, message) {
-      failureCount += 1;
-      if (failureCount > FAILURES_SHOWN_MAX) return;
-      // The summary explains a violation later. Until then its headline is enough.
-      const text = readable(oneLine((run.outcome === 'violation' ? run.headline : undefined) ?? message));
-      progress.print(`seed ${run.seed}: ${run.outcome}: ${brief(text, MESSAGE_CHARS_MAX)}`);
-      if (failureCount === FAILURES_SHOWN_MAX) progress.print('more failing seeds are counted, but not listed');
-    },
-  };
 }

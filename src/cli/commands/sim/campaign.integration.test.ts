@@ -2,35 +2,43 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { RunSummary } from '../../core/index.ts';
-import type { SuiteEntry } from '../../suite/index.ts';
-import { runSimCampaign, type SimCampaignOptions, type SimCampaignResult } from './preset.ts';
-import { keepRun, SeedRunner } from './seed-runner.ts';
-import { openBackwardsPool, smallEntry } from './test-seeds.ts';
+import { type CampaignOptions, runCampaign } from '../../../campaign/run-campaign.ts';
+import { type SimPresetOptions, simPreset } from '../../../campaign/sim/preset.ts';
+import { openBackwardsPool, smallEntry } from '../../../campaign/sim/test-seeds.ts';
+import type { RunSummary } from '../../../core/index.ts';
+import type { SuiteEntry } from '../../../suite/index.ts';
+import { createSeedView } from '../../output/seed-view.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-sim-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-type Changes = Partial<SimCampaignOptions> & {
+interface Changes
+  extends Partial<Pick<SimPresetOptions, 'seeds' | 'jobs' | 'openPool'>>,
+    Partial<Pick<CampaignOptions, 'violationsMax' | 'listsRuns' | 'signal'>> {
   readonly entries?: readonly SuiteEntry[];
-  readonly safetyMs?: number;
-};
+}
 
-function campaign(changes: Changes): Promise<SimCampaignResult> {
-  const { entries = [smallEntry()], safetyMs = 2000, ...options } = changes;
-  return runSimCampaign({
-    subject: { entries, strategy: 'swarm', fixed: { randomFaults: ['kill', 'partition-leader'], safetyMs, nodeCount: 3 } },
-    seeds: [1, 2, 3, 4, 5, 6],
-    jobs: 3,
-    root,
-    violationsMax: 1,
-    listsRuns: true,
-    reproduce: (seed) => `again ${seed}`,
-    observer: { running: () => {}, failed: () => {} },
-    openPool: openBackwardsPool,
-    signal: new AbortController().signal,
-    ...options,
+/** `lines`: what was printed while the campaign went on. */
+async function campaign({
+  entries = [smallEntry()],
+  seeds = [1, 2, 3, 4, 5, 6],
+  jobs = 3,
+  openPool = openBackwardsPool,
+  ...changes
+}: Changes) {
+  const fixed = { randomFaults: ['kill', 'partition-leader'], safetyMs: 2000, nodeCount: 3 } as const;
+  const preset = simPreset({
+    subject: { entries, strategy: 'swarm', fixed },
+    seeds,
+    jobs,
+    openPool,
+    reproduce: ({ seed }) => `again ${seed}`,
   });
+  const options = { ...preset, root, violationsMax: 1, signal: new AbortController().signal, ...changes };
+  const lines: string[] = [];
+  const view = createSeedView({ show: () => {}, print: (line) => lines.push(line) }, options);
+  const result = await runCampaign({ ...options, observer: view.observer });
+  return { summary: result.summary, report: view.report(result), lines };
 }
 
 /** Without the fields that name the run's folder. */
@@ -47,8 +55,6 @@ describe('a campaign in the simulation', () => {
   });
 
   it('stops at the violation of the lowest seed, even if another ended first, and keeps its run', async () => {
-    const failed: number[] = [];
-    const observer = { running: () => {}, failed: (run: RunSummary) => failed.push(run.seed) };
     const entries = [smallEntry(), smallEntry('stale-read')];
     const all = await campaign({ entries, violationsMax: Number.POSITIVE_INFINITY, jobs: 1 });
     expect(all.report).toMatchObject({ seedCount: 12, violationCount: 6, stoppedAtViolation: false, seedRanges: [[1, 6]] });
@@ -56,10 +62,10 @@ describe('a campaign in the simulation', () => {
     expect(found.map(([seed]) => seed)).toEqual([1, 2, 3, 4, 5, 6]);
     expect(all.report.others.map(({ seed, checker }) => [seed, checker])).toEqual(found.slice(1));
     for (const { dir = '' } of all.report.others) expect(existsSync(join(dir, 'report.html'))).toBe(true);
-    const { summary, report } = await campaign({ entries, jobs: 6, observer });
+    const { summary, report, lines } = await campaign({ entries, jobs: 6 });
     expect(summary).toMatchObject({ outcome: 'violation', exitCode: 1, runs: [{ seed: 1 }, { seed: 1, outcome: 'violation' }] });
     expect(summary.runs.map(bare)).toEqual(all.summary.runs.slice(0, 2).map(bare));
-    expect(failed).toEqual([1]);
+    expect(lines).toEqual([expect.stringMatching(/^seed 1: violation: /)]);
     expect(report).toMatchObject({ stoppedAtViolation: true, seedCount: 2, plannedCount: 12, first: { run: { seed: 1 } } });
     const { dir = '', digest } = summary.runs[1] ?? {};
     expect(JSON.parse(readFileSync(join(dir, 'verdict.json'), 'utf8'))).toMatchObject({ outcome: 'violation', digest });
@@ -69,7 +75,7 @@ describe('a campaign in the simulation', () => {
 
   it('is inconclusive with the finished runs if it is interrupted', async () => {
     const stop = new AbortController();
-    const openPool: SimCampaignOptions['openPool'] = (options) => {
+    const openPool: SimPresetOptions['openPool'] = (options) => {
       const pool = openBackwardsPool(options);
       return { ...pool, run: (job) => pool.run(job).finally(() => stop.abort('interrupted')) };
     };
@@ -81,28 +87,5 @@ describe('a campaign in the simulation', () => {
   it('has no list of runs without `listsRuns`', async () => {
     const { summary, report } = await campaign({ listsRuns: false, seeds: [1, 2] });
     expect([summary.runs, report.seedCount]).toEqual([[], 2]);
-  });
-});
-
-describe('a failing run that is repeated to keep it', () => {
-  const runner = new SeedRunner({ entries: [smallEntry()], strategy: 'swarm', fixed: { safetyMs: 1000 } });
-  const job = { seed: 3, entry: 0 };
-  const { run } = runner.run(job);
-
-  it('has the same result', () => {
-    const kept = keepRun({ expansion: runner.expand(job), run, root, reproduce: () => 'again' });
-    expect(kept.problem).toBeUndefined();
-    expect(kept.run).toEqual({ ...run, reproduce: 'again', dir: kept.run.dir });
-  });
-
-  it("has a folder that ends in the campaign's seed, even if the plan has another", () => {
-    const kept = keepRun({ expansion: runner.expand(job), run: { ...run, seed: 73 }, root, reproduce: () => 'again' });
-    expect(kept.run).toMatchObject({ seed: 73, dir: expect.stringMatching(/Z-73$/), digest: run.digest });
-  });
-
-  it('is broken if its digest differs', () => {
-    const kept = keepRun({ expansion: runner.expand(job), run: { ...run, digest: 'another' }, root, reproduce: () => 'again' });
-    expect(kept.problem?.code).toBe('not-deterministic');
-    expect(kept.run).toMatchObject({ seed: 3, outcome: 'broken', note: expect.stringContaining('run twice') });
   });
 });

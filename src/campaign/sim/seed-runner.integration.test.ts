@@ -1,0 +1,32 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { keepRun, SeedRunner } from './seed-runner.ts';
+import { smallEntry } from './test-seeds.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-sim-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+describe('a failing run that is repeated to keep it', () => {
+  const runner = new SeedRunner({ entries: [smallEntry()], strategy: 'swarm', fixed: { safetyMs: 1000 } });
+  const job = { seed: 3, entry: 0 };
+  const { run } = runner.run(job);
+
+  it('has the same result', () => {
+    const kept = keepRun({ expansion: runner.expand(job), run, root, reproduce: () => 'again' });
+    expect(kept.problem).toBeUndefined();
+    expect(kept.run).toEqual({ ...run, reproduce: 'again', dir: kept.run.dir });
+  });
+
+  it("has a folder that ends in the campaign's seed, even if the plan has another", () => {
+    const kept = keepRun({ expansion: runner.expand(job), run: { ...run, seed: 73 }, root, reproduce: () => 'again' });
+    expect(kept.run).toMatchObject({ seed: 73, dir: expect.stringMatching(/Z-73$/), digest: run.digest });
+  });
+
+  it('is broken if its digest differs', () => {
+    const kept = keepRun({ expansion: runner.expand(job), run: { ...run, digest: 'another' }, root, reproduce: () => 'again' });
+    expect(kept.problem?.code).toBe('not-deterministic');
+    expect(kept.run).toMatchObject({ seed: 3, outcome: 'broken', note: expect.stringContaining('run twice') });
+  });
+});
