@@ -142,6 +142,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     expansion: isStored(job.entry) ? job.entry.expand() : expand(job),
     reproduce: reproducer(paths, { ...narrowedTo(job.entry, flags), ...defined({ explore: job.explore }) }, isSingle, job, world),
     scenarioBase: scenarioBaseOf(paths, flags, subject.entries, job, world),
+    strategy: isStored(job.entry) ? undefined : strategyOfJob(job, flags, world),
   });
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
@@ -296,12 +297,12 @@ export function scenarioBaseOf(
   paths: readonly string[],
   flags: SubjectFlags & Partial<Pick<RunFlags, 'world' | 'env'>>,
   entries: readonly SuiteEntry[],
-  { entry, seed, explore = flags.explore }: Job,
+  job: Job,
   world: WorldName,
 ): string | undefined {
   const { realProcesses } = worldNamed(world);
-  const strategy = explore ?? (realProcesses ? 'random' : strategyOf(entry, flags));
-  const selection = isStored(entry) ? undefined : selectionForScenarios(entry, entries, flags, strategy);
+  const { entry, seed } = job;
+  const selection = isStored(entry) ? undefined : selectionForScenarios(entry, entries, flags, strategyOfJob(job, flags, world));
   if (selection === undefined) return undefined;
   const { explore: _, ...same } = flags;
   return `npx faultline run ${sameArguments(paths, same, [
@@ -311,6 +312,10 @@ export function scenarioBaseOf(
     ['--repeat', realProcesses && entry.repeat > 1 ? 1 : undefined],
     ...variables(flags),
   ])}`;
+}
+
+function strategyOfJob({ entry, explore }: Job, flags: SubjectFlags, world: WorldName): ExploreStrategy {
+  return explore ?? (worldNamed(world).realProcesses ? (flags.explore ?? 'random') : strategyOf(entry, flags));
 }
 
 /** Names without values, because the values are not stored. A repeated run takes them from the environment. */
@@ -324,18 +329,17 @@ function withVariables(entry: SuiteEntry, names: readonly string[]): SuiteEntry 
 
 function expanderOf(suite: string | undefined, flags: RunFlags, world: WorldName, systems: Systems): (job: Job) => Expansion {
   const fixed = fixedBy(suite, flags);
-  if (!worldNamed(world).realProcesses)
-    return ({ entry, seed, explore = strategyOf(entry, flags) }) => drawPlan(entry, seed, explore, fixed, systems);
+  if (!worldNamed(world).realProcesses) return (job) => drawPlan(job.entry, job.seed, strategyOfJob(job, flags, world), fixed, systems);
   if (flags.explore === 'pct')
     throw badInput('explore-local', '--explore pct needs --world simulated; real processes have swarm, deep and random');
   const upgradeTo = flags.upgradeTo === undefined ? undefined : binaryFor(flags.upgradeTo);
-  const draw = ({ entry, seed, explore = flags.explore ?? 'random' }: Job): Expansion => {
+  const draw = ({ entry, seed }: Job, explore: ExploreStrategy): Expansion => {
     if (explore === 'deep') return drawDeepPlan(entry, seed, fixed, systems, world);
     return explore === 'swarm' ? drawLocalPlan(entry, seed, fixed, systems, world) : expandEntry(entry, seed, systems, world);
   };
   return (job) => {
     const { seed } = job;
-    const drawn = draw(job);
+    const drawn = draw(job, strategyOfJob(job, flags, world));
     if (upgradeTo === undefined) return drawn;
     const { plan } = drawn;
     const { nodes } = plan.system;

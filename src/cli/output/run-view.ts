@@ -1,5 +1,5 @@
 import { relative } from 'node:path';
-import type { CampaignObserver, LeftBehind } from '../../campaign/index.ts';
+import type { CampaignObserver, ExploreStrategy, LeftBehind } from '../../campaign/index.ts';
 import type { LocalCluster } from '../../cluster/local/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
 import type { Ms, Plan } from '../../core/index.ts';
@@ -102,7 +102,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
 
   return {
     observer: {
-      started({ plan, number, count }, dir) {
+      started({ plan, strategy, number, count }, dir) {
         startedAt = Date.now();
         epochName = epochNameOf(plan);
         lastTick = { at: startedAt, ok: 0 };
@@ -115,7 +115,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         }
         const which = count === 1 ? '' : `[${number}${count === undefined ? '' : `/${count}`}] `;
         // A simulated run is over at once, and its setup is in the folded details.
-        if (worldNamed(plan.world).realProcesses || !canFold()) progress.print(`${which}${describeSetup(plan)}`);
+        if (worldNamed(plan.world).realProcesses || !canFold()) progress.print(`${which}${describeSetup(plan, strategy)}`);
         if (dir !== undefined && (progress.isTerminal || count === 1)) progress.print(`  ${relative('', dir)}`);
       },
       found({ plan, number }, checker, finding) {
@@ -136,10 +136,10 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         running.delete(number);
         progress.print(`${plan.name} seed ${plan.seed} was starved, and will be repeated alone: ${how}`);
       },
-      ended({ plan, number }, verdict) {
+      ended({ plan, strategy, number }, verdict) {
         running.delete(number);
         if (verdict.outcome !== 'pass' && verdict.expected !== true) failureCount += 1;
-        const setup = describeSetup(plan);
+        const setup = describeSetup(plan, strategy);
         progress.clear();
         const shown = withRelativeDir(verdict);
         texts.push(formatVerdict(shown, { ...style, color: false }));
@@ -162,8 +162,9 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   };
 }
 
-function describeSetup(plan: Plan): string {
-  return `${plan.name}: ${describeSubject(plan, faultCounts(plan))}, seed ${plan.seed}`;
+function describeSetup(plan: Plan, strategy: ExploreStrategy | undefined): string {
+  const drawnBy = strategy === undefined ? '' : `, strategy ${strategy}`;
+  return `${plan.name}: ${describeSubject(plan, faultCounts(plan))}, seed ${plan.seed}${drawnBy}`;
 }
 
 function describeSubject(plan: Plan, faults: string): string {

@@ -85,7 +85,7 @@ describe('a user’s suite', () => {
     expect([...new Set(plan.faults.map(({ kind }) => kind))]).toEqual(['kill']);
     const ofCore = (plan.core?.stops.length ?? 0) + (plan.core?.cuts.length ?? 0);
     const counts = `${plan.faults.length + ofCore} fault${plan.faults.length + ofCore === 1 ? '' : 's'}`;
-    expect(stderr).toContain(`mine: 4 raft nodes, workload kv, ${counts}, simulated, seed 3`);
+    expect(stderr).toContain(`mine: 4 raft nodes, workload kv, ${counts}, simulated, seed 3, strategy swarm\n`);
   });
 });
 
