@@ -75,7 +75,7 @@ export function replayRun({ recorded, strict, systems = builtInSystems }: Replay
   const expansion = resolvePlan(plan, systems);
   if (!sameBuild && strict) throw badInput('other-build', `${otherBuild(plan)}; --strict compares runs of one build only`);
   if (verdict === undefined && recorded.events === undefined) return { ...runTwice(expansion), remarks };
-  const { ran, comparison } = runAgainst(expansion, recorded.events ?? []);
+  const { ran, comparison } = runAgainst(expansion, recorded.events ?? [], verdict?.loadEnd);
   const difference = recorded.events === undefined ? undefined : comparison.finish();
   if (verdict === undefined && difference?.number === 1 && difference.recorded === undefined)
     throw badInput(
@@ -115,9 +115,13 @@ export function replayRun({ recorded, strict, systems = builtInSystems }: Replay
 
 const changedVerdict = 'both runs have the same digest, but verdict.json has another outcome: it was changed after the run';
 
-function runAgainst(expansion: Expansion, events: Iterable<string>): { ran: SimulatedRun; comparison: EventComparison } {
+function runAgainst(
+  expansion: Expansion,
+  events: Iterable<string>,
+  loadEnd?: RunVerdict['loadEnd'],
+): { ran: SimulatedRun; comparison: EventComparison } {
   const comparison = new EventComparison(events);
-  const ran = simulateRun({ expansion, reproduce: () => '', onEvent: (line) => comparison.event(line) });
+  const ran = simulateRun({ expansion, reproduce: () => '', loadEnd, onEvent: (line) => comparison.event(line) });
   return { ran, comparison };
 }
 

@@ -28,7 +28,7 @@ export interface PlanPoolOptions {
   readonly root: string;
   /** Leaves the link `latest` where it is. */
   readonly keepsLatest?: boolean;
-  /** A run on real processes ends at the first certain finding. A simulated run always continues to its end, so that it can be replayed. */
+  /** A run ends at the first certain finding. A simulated run only ends its load, so that it can be replayed. */
   readonly stopOnViolation: boolean;
   /** Environment variables for every node's process, by name. */
   readonly environment?: Readonly<Record<string, string>>;
@@ -54,6 +54,9 @@ export interface Attempt {
 
 /** How often the pool looks whether the machine has room for another worker process. */
 const LOOK_MS: Ms = 250;
+
+/** A simulation of up to this length has its verdict within seconds, so its findings are not announced before. */
+const SHORT_SIMULATION_MS: Ms = 120_000;
 
 /** A run that goes on. Only one in a worker process has its folder here, and whether its load has begun. */
 interface ActiveRun extends Attempt {
@@ -93,13 +96,23 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
   const position = positionOf(runs, index);
   const gated = options.gated?.filter(({ name }) => name === plan.name) ?? [];
   const askGate: LocalRunOptions['askGate'] = (summary) => new Gate(gated).judgeAlone(summary);
+  const expectsViolation = gated.some(({ expect }) => expect !== undefined);
+  const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
   if (!worldNamed(plan.world).realProcesses) {
     observer.started?.(position, undefined);
-    const simulation = { expansion, root, reproduce, scenarioBase, askGate, warn: printWarning };
+    const simulation = {
+      expansion,
+      root,
+      reproduce,
+      scenarioBase,
+      askGate,
+      warn: printWarning,
+      endsLoadOnViolation: stopOnViolation && !expectsViolation,
+      found: plan.phases.safetyMs > SHORT_SIMULATION_MS ? found : undefined,
+    };
     return await inNewTask(expansion.system, () => simulateRun(simulation).verdict);
   }
-  const common = { root, stopOnViolation, ...defined({ environment, keepsLatest, remark, scenarioBase }) };
-  const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
+  const common = { root, stopOnViolation, expectsViolation, ...defined({ environment, keepsLatest, remark, scenarioBase }) };
   const running = (interrupt: (why: string) => void, progress?: () => RunProgress): void => {
     signal.onabort = () => interrupt(String(signal.reason));
     observer.running?.(position, progress);

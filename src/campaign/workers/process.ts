@@ -10,7 +10,10 @@ import { FaultlineError, type Finding, type GatedEntry, packageUrl, type RunVerd
 import { type LocalRunOptions, spawnController } from '../../run/index.ts';
 
 export interface WorkerJob
-  extends Pick<LocalRunOptions, 'plan' | 'root' | 'stopOnViolation' | 'keepsLatest' | 'environment' | 'remark' | 'scenarioBase'> {
+  extends Pick<
+    LocalRunOptions,
+    'plan' | 'root' | 'stopOnViolation' | 'expectsViolation' | 'keepsLatest' | 'environment' | 'remark' | 'scenarioBase'
+  > {
   /** What the suite requires of the plan's entry. */
   readonly gated: readonly GatedEntry[];
 }
