@@ -34,6 +34,7 @@ import { declarationsOf } from './record/declarations.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
 import type { AskGate } from './record/verdict.ts';
+import { limitInlining } from './v8-flags.ts';
 
 export interface SimulatedRunOptions {
   readonly expansion: Expansion;
@@ -86,6 +87,7 @@ export interface SimulatedRun {
  */
 export function simulateRun(options: SimulatedRunOptions): SimulatedRun {
   const { root, expansion, folderSeed } = options;
+  limitInlining();
   if (root === undefined) return new Simulation(options, undefined).run();
   const writer = createRun({
     root,

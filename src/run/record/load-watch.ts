@@ -2,7 +2,6 @@
  * Watches a run while its load goes on: checks the recent operations, and measures memory and disk. It changes nothing about the run,
  * except that it may end the load. The verdict notes the event at which it did, so that a replay can do the same.
  */
-import { setFlagsFromString } from 'node:v8';
 import {
   type Finding,
   formatDuration,
@@ -14,6 +13,7 @@ import {
   possibleFaults,
 } from '../../core/index.ts';
 import type { RunCheckers } from '../checks/open-checkers.ts';
+import { limitHeapGrowth } from '../v8-flags.ts';
 import { findReachedLimit, hasLimits, measureUsage } from './run-limits.ts';
 
 /** In the time of the run. */
@@ -85,9 +85,4 @@ export class LoadWatch {
     const reached = findReachedLimit(plan.limits, measureUsage(dir), loadMs);
     return reached && `the load ended after ${formatDuration(loadMs)} of ${formatDuration(plan.phases.safetyMs)}, because ${reached}`;
   }
-}
-
-/** V8 lets the heap grow to four times its live size before it collects. Most of a long run's memory would then be garbage. */
-function limitHeapGrowth(): void {
-  setFlagsFromString('--heap-growing-percent=50');
 }
