@@ -82,7 +82,7 @@ export class LoadWatch {
   #findLimit(loadMs: Ms): string | undefined {
     const { plan, dir } = this.#options;
     if (dir === undefined || !hasLimits(plan.limits, loadMs)) return undefined;
-    const reached = findReachedLimit(plan.limits, measureUsage(dir), loadMs);
+    const reached = findReachedLimit(plan, measureUsage(dir), loadMs);
     return reached && `the load ended after ${formatDuration(loadMs)} of ${formatDuration(plan.phases.safetyMs)}, because ${reached}`;
   }
 }

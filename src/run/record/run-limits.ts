@@ -3,7 +3,7 @@ import { readdirSync, statfsSync, statSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
-import { formatCount, type LimitsPlan, type Ms, orUndefined } from '../../core/index.ts';
+import { formatCount, type LimitsPlan, type Ms, orUndefined, type Plan } from '../../core/index.ts';
 import { runFiles } from '../../store/index.ts';
 
 const MIB = 2 ** 20;
@@ -30,20 +30,32 @@ export function hasLimits({ memoryBytes, diskBytes }: LimitsPlan, loadMs: Ms): b
 }
 
 /** Which limit is reached, as a clause. A limit of the suite replaces the machine's limit of the same resource. */
-export function findReachedLimit({ memoryBytes, diskBytes }: LimitsPlan, usage: Usage, loadMs: Ms): string | undefined {
-  const { residentBytes, machineBytes, heapBytes, heapLimitBytes, folderBytes, freeDiskBytes } = usage;
+export function findReachedLimit({ limits, phases }: Pick<Plan, 'limits' | 'phases'>, usage: Usage, loadMs: Ms): string | undefined {
+  const { memoryBytes, diskBytes } = limits;
+  const { residentBytes, folderBytes } = usage;
   if (memoryBytes !== undefined && residentBytes >= memoryBytes)
     return `Faultline used ${formatMiB(residentBytes)} of memory, and limits.memoryMiB allows ${formatMiB(memoryBytes)}`;
   if (diskBytes !== undefined && folderBytes >= diskBytes)
     return `the run had recorded ${formatMiB(folderBytes)}, and limits.diskMiB allows ${formatMiB(diskBytes)}`;
   if (loadMs < LONG_LOAD_MS) return undefined;
-  if (diskBytes === undefined && freeDiskBytes < FREE_DISK_BYTES_MIN) return `the disk had only ${formatMiB(freeDiskBytes)} left`;
-  if (memoryBytes !== undefined) return undefined;
-  if (residentBytes >= MEMORY_SHARE_MAX * machineBytes)
+  const doneShare = loadMs / phases.safetyMs;
+  const ofDisk = diskBytes === undefined ? findFullDisk(usage, doneShare) : undefined;
+  return ofDisk ?? (memoryBytes === undefined ? findFullMemory(usage, doneShare) : undefined);
+}
+
+/** A load goes on if the rest of it fits at its pace so far. */
+function findFullDisk({ folderBytes, freeDiskBytes }: Usage, doneShare: number): string | undefined {
+  const neededBytes = folderBytes / doneShare - folderBytes;
+  if (freeDiskBytes >= Math.min(FREE_DISK_BYTES_MIN, neededBytes)) return undefined;
+  return `the disk had only ${formatMiB(freeDiskBytes)} left`;
+}
+
+function findFullMemory({ residentBytes, machineBytes, heapBytes, heapLimitBytes }: Usage, doneShare: number): string | undefined {
+  const shareMax = Math.max(MEMORY_SHARE_MAX, doneShare);
+  if (residentBytes >= shareMax * machineBytes)
     return `Faultline used ${formatMiB(residentBytes)} of the machine's ${formatMiB(machineBytes)} of memory`;
-  if (heapBytes >= MEMORY_SHARE_MAX * heapLimitBytes)
-    return `Faultline used ${formatMiB(heapBytes)} of Node's heap of ${formatMiB(heapLimitBytes)}, which --max-old-space-size in NODE_OPTIONS raises`;
-  return undefined;
+  if (heapBytes < shareMax * heapLimitBytes) return undefined;
+  return `Faultline used ${formatMiB(heapBytes)} of Node's heap of ${formatMiB(heapLimitBytes)}, which --max-old-space-size in NODE_OPTIONS raises`;
 }
 
 export function measureUsage(dir: string): Usage {
