@@ -52,7 +52,7 @@ export async function openAttachedCluster(options: AttachedOptions): Promise<Att
     ...faultCalls(parts),
     connect(thread, node) {
       const connection = proxies.connect(thread, node);
-      drive.atFinish(() => connection.close());
+      drive.closeAtFinish(connection);
       return connection;
     },
     address(thread, node, done) {

@@ -1,4 +1,4 @@
-import { type Done, FaultlineError, toError } from '../../core/index.ts';
+import { type Connection, type Done, FaultlineError, toError } from '../../core/index.ts';
 
 /**
  * The state of `Cluster.drive`. After `finish`, callbacks of calls that `main` made are no longer called, so nothing of `main` runs then,
@@ -10,14 +10,21 @@ export interface Drive {
   bound<Arguments extends unknown[]>(callback: (...args: Arguments) => void): (...args: Arguments) => void;
   /** Calls `end` when `main` finishes. Does nothing if `main` does not run. */
   atFinish(end: () => void): void;
+  /** The same for a connection, which is forgotten some time after it has closed. A long run opens millions. */
+  closeAtFinish(connection: Pick<Connection, 'open' | 'close'>): void;
   /** Finishes `main` with this error, if it runs. */
   abandon(error: Error): void;
 }
+
+/** So many of the newest connections are kept even if they are closed, because they may still owe a reply. */
+const RECENT_CONNECTIONS = 500;
 
 /** `stopClock` cancels all timers that `main` may have set. */
 export function createDrive(stopClock: () => void): Drive {
   let state: 'before' | 'within' | 'over' = 'before';
   const ends: (() => void)[] = [];
+  let older: Pick<Connection, 'open' | 'close'>[] = [];
+  let recent: typeof older = [];
   let driven: Done = () => {};
 
   function run(main: (finish: (error?: Error) => void) => void, done: Done): void {
@@ -39,6 +46,7 @@ export function createDrive(stopClock: () => void): Drive {
     state = 'over';
     stopClock();
     for (const end of ends.splice(0)) end();
+    for (const connection of [...older.splice(0), ...recent.splice(0)]) connection.close();
     // The function that called `finish` returns first.
     setImmediate(() => driven(error));
   }
@@ -53,6 +61,11 @@ export function createDrive(stopClock: () => void): Drive {
     },
     atFinish(end) {
       if (state === 'within') ends.push(end);
+    },
+    closeAtFinish(connection) {
+      if (state !== 'within' || recent.push(connection) < RECENT_CONNECTIONS) return;
+      older = [...older.filter(({ open }) => open), ...recent];
+      recent = [];
     },
     abandon: finish,
   };

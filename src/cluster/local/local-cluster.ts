@@ -465,7 +465,7 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       if (open.closing !== undefined) throw isClosed();
       if (stdio !== undefined) return stdio.router.connect(thread, node);
       const connection = proxies.connect(thread, node);
-      drive.atFinish(() => connection.close());
+      drive.closeAtFinish(connection);
       return connection;
     },
     address(thread, node, done, dialler) {
