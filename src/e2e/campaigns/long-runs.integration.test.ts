@@ -66,7 +66,7 @@ describe('a limit', () => {
   it('of the memory ends the load on real processes', async () => {
     const { code, verdict } = await run('memory', 'timeLimit: 10m, limits: { memoryMiB: 1 }', '--world', 'local');
     expect(code).toBe(2);
-    expect(verdict.reason).toMatch(/^the load ended after .* because Faultline used .* limits\.memoryMiB allows 1 MiB$/);
+    expect(verdict.reason).toMatch(/^a limit ended the load after .*; Faultline used .* limits\.memoryMiB allows 1 MiB$/);
   });
 
   it('does not hide a violation', async () => {

@@ -592,10 +592,7 @@ class Phases implements RunPhases {
     const faults = markedIfOutside(this.#nemesis.reports(), plan, system);
     remarks.push(...remarksOnFaults(faults, system, this.#lagsOutside));
     const liveness = this.#recovery.liveness(evidence);
-    // A majority that is known not to serve cannot meet its goal.
-    const isKnown = (finding: Finding): boolean => knownReasonOf({ checker: 'liveness', finding }, plan) !== undefined;
-    const isCoreKnown = liveness.findings.some((finding) => finding.rule === 'core-stuck' && isKnown(finding));
-    const ofScenarios = this.#faults.verdict(faults, isCoreKnown ? { state: 'unavailable', why: 'its failure is known' } : evidence.core);
+    const ofScenarios = this.#faults.verdict(faults, this.#coreResult(plan, liveness));
     this.#done({
       faults,
       liveness,
@@ -607,6 +604,14 @@ class Phases implements RunPhases {
       remarks: [...livenessRemarks(evidence), ...ofScenarios.remarks, ...remarks],
       ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
     });
+  }
+
+  /** A majority that was not asked because the load was cut short, or that is known not to serve, cannot meet its goal. */
+  #coreResult(plan: Plan, liveness: CheckerResult): LivenessEvidence['core'] {
+    if (this.#loadEnd !== undefined) return { state: 'unavailable', why: 'the load ended early' };
+    const isKnown = (finding: Finding): boolean => knownReasonOf({ checker: 'liveness', finding }, plan) !== undefined;
+    const isCoreKnown = liveness.findings.some((finding) => finding.rule === 'core-stuck' && isKnown(finding));
+    return isCoreKnown ? { state: 'unavailable', why: 'its failure is known' } : this.#evidence.core;
   }
 
   #serviceRecord(plan: Plan, faults: readonly FaultReport[]): ServiceRecord {

@@ -83,6 +83,6 @@ export class LoadWatch {
     const { plan, dir } = this.#options;
     if (dir === undefined || !hasLimits(plan.limits, loadMs)) return undefined;
     const reached = findReachedLimit(plan, measureUsage(dir), loadMs);
-    return reached && `the load ended after ${formatDuration(loadMs)} of ${formatDuration(plan.phases.safetyMs)}, because ${reached}`;
+    return reached && `a limit ended the load after ${formatDuration(loadMs)} of ${formatDuration(plan.phases.safetyMs)}; ${reached}`;
   }
 }

@@ -8,6 +8,7 @@ import {
   FaultlineError,
   type FaultReport,
   type Finding,
+  type Goal,
   type History,
   isBackgroundLatency,
   isClientEvent,
@@ -15,6 +16,7 @@ import {
   isKnown,
   type Ms,
   type Outcome,
+  openGoals,
   outcomeOf,
   type Plan,
   type RunFigures,
@@ -103,7 +105,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const first = leadingFinding(results)?.finding;
   const { dir, scenarioBase } = input;
   const nextSteps = outcome === 'violation' ? nextStepsOf({ plan, first, dir, scenarioBase }) : undefined;
-  const goals = input.goals && withSilentCommand(input.goals, plan, scenarioBase);
+  const goals = input.goals && withSilentCommand(withAdviceOnLoadEnd(input.goals, loadEnd), plan, scenarioBase);
   const added = [...unseenSyncRemarks(first, input.faults), ...durabilityRemarks(first, input)];
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
@@ -143,6 +145,13 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
       sometimes: input.sometimes,
     }),
   };
+}
+
+/** A goal that a whole load might have met needs no other advice. */
+function withAdviceOnLoadEnd(goals: readonly Goal[], loadEnd: RunVerdict['loadEnd']): readonly Goal[] {
+  const cutShort = loadEnd === undefined ? [] : openGoals(goals);
+  const advice = 'Let the load run to its end: raise the limit that ended it, or shorten the time limit';
+  return goals.map((goal) => (cutShort.includes(goal) ? { ...goal, advice } : goal));
 }
 
 /** The author of a system that lives in memory may not know why all its nodes were stopped before the first finding. */
