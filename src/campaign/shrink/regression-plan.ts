@@ -3,12 +3,12 @@
  * not need, which includes what a run of the fixed program needs to pass.
  */
 import { join } from 'node:path';
-import { defined, type FaultReport, type Plan, type ScriptedOperation } from '../../core/index.ts';
+import { defined, type FaultReport, type HistoryEvent, type Plan, type ScriptedOperation } from '../../core/index.ts';
 import { buildId, type Expansion } from '../../run/index.ts';
 import { openRun, runFiles, writeAtomically } from '../../store/index.ts';
 import { parsePlan, portablePlan } from '../../suite/index.ts';
-import { keepSteps, withPhases, withScript } from './plan-edits.ts';
-import type { Timeline } from './search.ts';
+import { keepSteps, withoutSkippedCore, withPhases, withScript } from './plan-edits.ts';
+import { type Timeline, timelineOf } from './search.ts';
 import { shrunkName } from './shrink-result.ts';
 
 /** The limit on operations during faults was chosen for the whole load and all its faults. */
@@ -57,4 +57,12 @@ export function makePortable(dir: string): void {
   const { plan } = openRun(dir, parsePlan);
   if (plan.isShrunk !== true) return;
   writeAtomically(join(dir, runFiles.plan), `${JSON.stringify(portablePlan(plan), null, 2)}\n`);
+}
+
+/** For a run that ended early: the plan with at most this much load, and without the faults and phases that the run did not reach. */
+export function withLoadCutAt(plan: Plan, loadMs: number, history: readonly HistoryEvent[]): Plan {
+  if (loadMs >= plan.phases.safetyMs) return plan;
+  const timeline = timelineOf(history);
+  const reached = keepSteps(withoutSkippedCore(plan, history), new Set(timeline.steps.keys()), timeline);
+  return withPhases(reached, { safetyMs: Math.ceil(loadMs) });
 }

@@ -19,7 +19,7 @@ import { listRuns } from '../planned-runs.ts';
 import { runCampaign } from '../run-campaign.ts';
 import { allClassesOf, classesOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
 import { withoutMinOk, withoutSkippedCore, withPhases, withReadBacks } from './plan-edits.ts';
-import { asShrunk, makePortable } from './regression-plan.ts';
+import { asShrunk, makePortable, withLoadCutAt } from './regression-plan.ts';
 import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
 import { withRoleInCore, withRoles } from './roles.ts';
 import { searchScenarios } from './scenario-search.ts';
@@ -45,6 +45,8 @@ const SUSPECTS_MAX = 4;
 const TOGETHER_MAX = 3;
 /** A scenario that always fails is counted until shrinking has taken this many times as long as the run. */
 const COUNTING_FACTOR = 3;
+/** The violation may come later in another run than in one that it stopped. */
+const STOPPED_LOAD_FACTOR = 2;
 
 export async function shrinkRealRun(options: ShrinkRunOptions): Promise<ShrinkResult> {
   const trials = new RealTrials(options);
@@ -68,7 +70,10 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   if (failure === undefined || run === undefined) throw noViolation(stored, first.verdict);
   const led = { plan: stored, history: run.history, elections: electionsOf(run, stored, system) };
   // A run with its scenarios would put back each fault that the search removes.
-  const fixed = withoutMinOk(withReadBacks(withoutSkippedCore(withoutAims(stored), run.history), run.history), run.history);
+  const whole = withoutMinOk(withReadBacks(withoutSkippedCore(withoutAims(stored), run.history), run.history), run.history);
+  // A run that was stopped at its violation may have a time limit of hours.
+  const { reason, durationMs } = first.verdict;
+  const fixed = reason === undefined ? whole : withLoadCutAt(whole, STOPPED_LOAD_FACTOR * durationMs, run.history);
 
   let failures = recorded === undefined ? 1 : 0;
   const runPlan = async (candidate: Plan, wantedMax: number): Promise<StoredFailure | 'missed' | 'not-run'> => {

@@ -44,7 +44,15 @@ import {
   type ScriptOf,
   scriptOperations,
 } from './reductions.ts';
-import { asShrunk, makePortable, withIdleLimitOf, withNeededFinalReads, withoutMissingFaults, withoutUnsent } from './regression-plan.ts';
+import {
+  asShrunk,
+  makePortable,
+  withIdleLimitOf,
+  withLoadCutAt,
+  withNeededFinalReads,
+  withoutMissingFaults,
+  withoutUnsent,
+} from './regression-plan.ts';
 import { reduceScenarios } from './scenario-reductions.ts';
 import { type PlanSize, Search, type SearchEnd, type SearchOptions, sizeOf, sizeOfTrial, type Trial, timelineOf } from './search.ts';
 import { shrinkRealRun } from './shrink-real-run.ts';
@@ -69,7 +77,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
   const expansion = resolvePlan(options.plan, systems);
   const { system } = expansion;
-  const original = await simulate(expansion);
+  const original = await repeatRun(expansion, recorded?.loadEnd, systems);
   const failure = classOfRun(recorded ?? original.verdict);
   if (failure === undefined) throw noViolation(original.plan, original.verdict);
 
@@ -104,6 +112,16 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   });
   const regression = await regressionPlanOf(shrunk.plan, expansion, failure, systems);
   return { shrunk: { before, end: shrunk.end, trials: trials + shrunk.trials, ...(await keep(regression, kept)) } };
+}
+
+/** If the load was ended early, the result has a plan of that length, so that no trial takes the hours that the run did not. */
+async function repeatRun(expansion: Expansion, loadEnd: RunVerdict['loadEnd'], systems: Systems): Promise<SimulatedRun> {
+  const run = await simulate(expansion, { loadEnd });
+  if (loadEnd === undefined) return run;
+  const { lastInvokedMs, lastCompletedMs, lastFaultMs } = timelineOf(run.history);
+  const plan = withLoadCutAt(run.plan, Math.max(lastInvokedMs, lastCompletedMs, lastFaultMs) + 1, run.history);
+  // Scenarios follow the time limit, so they would take another course. Their faults become fixed steps later.
+  return plan.aims === undefined ? simulate(resolvePlan(plan, systems)) : { ...run, plan };
 }
 
 type FailedSimulation = SimulatedRun & { readonly finding: Finding };

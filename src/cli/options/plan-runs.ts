@@ -289,13 +289,18 @@ function reproducer(paths: readonly string[], flags: RunFlags, single: boolean, 
     ['--repeat', !worldNamed(world).deterministic && job.entry.repeat > 1 ? 1 : undefined],
     ...variables(flags),
   ];
-  return () => `npx faultline run ${sameArguments(paths, flags, more)}`;
+  return () => `npx faultline run ${sameArguments(paths, flags, more)}${stopOption(flags)}`;
+}
+
+/** Without it, a command that repeats a run of seconds could take hours. */
+function stopOption({ stopOnViolation }: Pick<RunFlags, 'stopOnViolation'>): string {
+  return stopOnViolation === true ? ' --stop-on-violation' : '';
 }
 
 /** The command to which `--scenario` is added to run a scenario of this run alone. Undefined if that needs the run's stored plan. */
 export function scenarioBaseOf(
   paths: readonly string[],
-  flags: SubjectFlags & Partial<Pick<RunFlags, 'world' | 'env'>>,
+  flags: SubjectFlags & Partial<Pick<RunFlags, 'world' | 'env' | 'stopOnViolation'>>,
   entries: readonly SuiteEntry[],
   job: Job,
   world: WorldName,
@@ -311,7 +316,7 @@ export function scenarioBaseOf(
     ['--grep', selection.grep],
     ['--repeat', realProcesses && entry.repeat > 1 ? 1 : undefined],
     ...variables(flags),
-  ])}`;
+  ])}${stopOption(flags)}`;
 }
 
 function strategyOfJob({ entry, explore }: Job, flags: SubjectFlags, world: WorldName): ExploreStrategy {

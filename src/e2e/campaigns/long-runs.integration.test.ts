@@ -41,6 +41,20 @@ describe('--stop-on-violation', () => {
     expect(JSON.parse(replayed.stdout)).toMatchObject({ identical: true, comparedBy: 'events' });
   });
 
+  it.each([
+    ['drawn faults', staleRead],
+    ['scenarios', 'bug: stale-read, checkers: [linearizability], nemesis: { scenarios: true }'],
+  ])('leaves a run with %s that shrinks without its remaining hours, and says what it left out', async (_, entry) => {
+    const { dir, stdout } = await run('hours', `timeLimit: 8h, ${entry}`, '--stop-on-violation');
+    expect(stdout).toMatch(/^ {2}again .* --stop-on-violation$/m);
+    expect(stdout).toContain('the load ended early');
+    expect(stdout).not.toMatch(/^ {2}faults .*(failed|none planned)/m);
+    const shrunk = await cli('shrink', dir, '--budget', '1s', '--reporter', 'json');
+    expect(shrunk.code).toBe(0);
+    const plan = JSON.parse(readFileSync(join(JSON.parse(shrunk.stdout).dir, 'plan.json'), 'utf8'));
+    expect(plan.phases.safetyMs).toBeLessThan(60_000);
+  });
+
   it('changes nothing in a run without a violation', async () => {
     const plain = await run('plain', 'timeLimit: 5s');
     const watched = await run('plain', 'timeLimit: 5s', '--stop-on-violation');

@@ -110,6 +110,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
   }
+  if (loadEnd !== undefined && outcome === 'violation') added.push(`the load ended early: ${loadEnd.reason}`);
   // The remarks of a run that is checked again have them already.
   const remarks = [...input.remarks, ...added.filter((text) => !input.remarks.join().includes(text))];
   return {
