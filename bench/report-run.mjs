@@ -21,6 +21,7 @@ export function reportRun(operationCount) {
     history: historyOf(operationCount, lengthMs, faults),
     trace: traceOf(operationCount, lengthMs),
     observations: [],
+    epochName: 'term',
   };
 }
 
