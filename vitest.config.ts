@@ -18,7 +18,7 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 
 const cores = availableParallelism();
 
-const named = (suffix: string): string[] => [`{src,nodes,workloads,checkers,bench,.ci}/**/*${suffix}.test.ts`];
+const named = (suffix: string): string[] => [`{src,nodes,workloads,checkers,test,scripts,bench,.ci}/**/*${suffix}.test.ts`];
 
 /** Real clusters run when the rest is through, because a fuzzer would starve them. A file has one cluster at a time. */
 const realClusters = { sequence: { groupOrder: 1 }, maxWorkers: cores };
@@ -57,7 +57,7 @@ class LongestFirst extends BaseSequencer {
 /** First the files that need third-party programs, then those that run whole commands, then the rest. */
 function rankOf(path: string): number {
   if (/\/test-(programs|browser)\.ts'/.test(readFileSync(path, 'utf8'))) return 0;
-  return /\/(src\/e2e|nodes\/adapters|bench)\//.test(path) ? 1 : 2;
+  return /\/(test\/e2e|nodes\/adapters|bench)\//.test(path) ? 1 : 2;
 }
 
 export default defineConfig({

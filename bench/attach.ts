@@ -13,6 +13,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { LEASE_MS } from '../src/cluster/attached/host/index.ts';
 import type { RunVerdict } from '../src/core/index.ts';
+import { summarize } from '../src/run/index.ts';
+import { until } from '../src/test-wait.ts';
 import {
   addForeignState,
   askEtcd,
@@ -25,10 +27,8 @@ import {
   raftProgram,
   startLongFault,
   writeAttachFile,
-} from '../src/e2e/attach/test-attached-lab.ts';
-import { etcdProgram, type Lab, type LabSettings, startLab, type Transport } from '../src/e2e/support/test-lab.ts';
-import { summarize } from '../src/run/index.ts';
-import { until } from '../src/test-wait.ts';
+} from '../test/e2e/attach/test-attached-lab.ts';
+import { etcdProgram, type Lab, type LabSettings, startLab, type Transport } from '../test/e2e/support/test-lab.ts';
 
 const CAUGHT_SHARE_MIN = 0.8;
 

@@ -14,7 +14,7 @@ import { interrupted, onInterrupt, removeAtExit } from './interrupts.mjs';
 /** [file, text that occurs once in it, replacement, the tests to try first if they are not named like the file] */
 const mutations = [
   ['src/core/json.ts', 'return keys.every((key)', 'return keys.some((key)'],
-  ['src/core/links.ts', 'spare >= 0 &&', 'spare > 0 &&', 'src/run/scenarios/unavailable'],
+  ['src/core/links.ts', 'spare >= 0 &&', 'spare > 0 &&', 'test/runs/unavailable'],
   ['src/core/checker.ts', "gateFailed && outcome !== 'broken'", 'gateFailed', 'src/core/verdict'],
   ['src/network/link-decision.ts', '(rule.probability ?? 1) >= 1', '(rule.probability ?? 1) >= 0'],
   ['src/network/link-decision.ts', 'draw(linkRule.kind) < probability', 'draw(linkRule.kind) > probability', 'src/network/link-table'],
@@ -67,9 +67,9 @@ const mutations = [
     'src/cli/options/plan-runs.ts',
     '(!isPart && !isCi && !existsSync(file))',
     '(!isPart && !existsSync(file))',
-    'src/e2e/campaigns/missing-baseline',
+    'test/e2e/campaigns/missing-baseline',
   ],
-  ['src/cli/output/job-log.ts', "relative('', run.dir) || '.'", 'run.dir', 'src/e2e/commands/job-log'],
+  ['src/cli/output/job-log.ts', "relative('', run.dir) || '.'", 'run.dir', 'test/e2e/commands/job-log'],
   ['src/runtime/bytes.ts', '!this.failed && this.#at === this.#bytes.length', '!this.failed'],
 ];
 

@@ -1,7 +1,7 @@
 import { afterAll, it } from 'vitest';
 import { hasProgram } from '../nodes/test-programs.ts';
-import { hasLab } from '../src/e2e/support/test-lab.ts';
 import { makeFolder } from '../src/test-resources.ts';
+import { hasLab } from '../test/e2e/support/test-lab.ts';
 import { expectFigures, runsWithClusters } from './test-tiny-runs.ts';
 
 const { path: folder, remove } = makeFolder('faultline-tiny-');

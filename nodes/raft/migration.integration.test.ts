@@ -13,7 +13,7 @@ import { RaftNode } from './node.ts';
 import { correctRules } from './rules.ts';
 import { describeWal } from './storage.ts';
 
-const format2 = readFileSync(new URL('../../src/run/fixtures/releases/69bd3a9/data/raft/wal', import.meta.url));
+const format2 = readFileSync(new URL('../../test/releases/69bd3a9/data/raft/wal', import.meta.url));
 /** After the header of the first record, and its kind. */
 const VERSION_AT = 9;
 

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
+import { makeFolder } from '../../test/e2e/support/test-cli.ts';
 import type { RunFlags } from '../cli/options/options.ts';
-import { makeFolder } from '../e2e/support/test-cli.ts';
 import type { RecordedEvent, RunOptions } from './index.ts';
 
 /** The built package, because `run` starts the built program. */

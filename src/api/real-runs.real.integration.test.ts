@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { latestRun, processesOf, until } from '../e2e/support/test-cli.ts';
-import { makeProject } from '../e2e/support/test-own-project.ts';
+import { latestRun, processesOf, until } from '../../test/e2e/support/test-cli.ts';
+import { makeProject } from '../../test/e2e/support/test-own-project.ts';
 
 const folder = makeProject();
 afterAll(() => folder.remove());

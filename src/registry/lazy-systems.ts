@@ -21,7 +21,7 @@ export function lazySystems<T>(keys: Iterable<string>, load: (key: string) => T 
 }
 
 /**
- * The built-in systems as the bundled program has them: `src/cli/build.mjs` puts this in place of `nodes/index.ts`. Systems are looked up
+ * The built-in systems as the bundled program has them: `scripts/bundle.mjs` puts this in place of `nodes/index.ts`. Systems are looked up
  * by synchronous code, so they are loaded with `require`. `folders` has the folder of each system, by its name.
  */
 export async function bundledSystems(folders: Readonly<Record<string, string>>): Promise<ReadonlyMap<string, System>> {

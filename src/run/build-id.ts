@@ -22,7 +22,7 @@ function packageVersion(): string {
   return typeof manifest === 'object' && manifest !== null && 'version' in manifest ? String(manifest.version) : '0.0.0';
 }
 
-/** `src/cli/build.mjs` writes this file, because reading all compiled files would double the time that each command needs to start. */
+/** `scripts/bundle.mjs` writes this file, because reading all compiled files would double the time that each command needs to start. */
 function hashOfCode(): string {
   return readFileSync(packageUrl('dist/code-hash.txt'), 'utf8');
 }

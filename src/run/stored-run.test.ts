@@ -12,7 +12,7 @@ import { simulateRun } from './simulated-run.ts';
 import { simulatedPlan } from './test-simulated.ts';
 
 /** A shrunk run of an early build, with plan format 1: linearizability found the bug retry-applied-twice. */
-const stored = fileURLToPath(new URL('fixtures/simulated-run-1', import.meta.url));
+const stored = fileURLToPath(new URL('../../test/fixtures/simulated-run-1', import.meta.url));
 
 describe('a run that an earlier build stored', () => {
   it('can be read: plan, history, trace, events and verdict', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { referencePages } from '../cli/reference.ts';
+import { referencePages } from '../../scripts/reference/index.ts';
 import { majority } from '../core/index.ts';
 import { defineSystem } from './define-system.ts';
 import { fields } from './fields.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { runCli } from '../../../src/e2e/support/test-cli.ts';
+import { runCli } from '../../../test/e2e/support/test-cli.ts';
 import { examples, expectExample, expectStep, makeGuideFolder, page, steps } from './test-guide.ts';
 import { workloadNames } from './wire.ts';
 

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, RunSummary } from '../../../src/core/index.ts';
-import { processesOf, runBuilt } from '../../../src/e2e/support/test-cli.ts';
-import { makeProject, repository } from '../../../src/e2e/support/test-own-project.ts';
+import { processesOf, runBuilt } from '../../../test/e2e/support/test-cli.ts';
+import { makeProject, repository } from '../../../test/e2e/support/test-own-project.ts';
 import { maelstrom } from './system.ts';
 import { testNode } from './test-runs.ts';
 

@@ -2,7 +2,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { makeFolder, patternOf, runBuilt, runCli } from '../../../src/e2e/support/test-cli.ts';
+import { makeFolder, patternOf, runBuilt, runCli } from '../../../test/e2e/support/test-cli.ts';
 
 export const page: string = readFileSync(new URL('../../../docs/guides/maelstrom.md', import.meta.url), 'utf8');
 

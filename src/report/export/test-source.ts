@@ -29,7 +29,7 @@ export function sourceFrom(
   };
 }
 
-const fixture = fileURLToPath(new URL('../../run/fixtures/simulated-run-1/', import.meta.url));
+const fixture = fileURLToPath(new URL('../../../test/fixtures/simulated-run-1/', import.meta.url));
 
 /** A recorded run of the simulation with three nodes: one loses its disk, one is killed. */
 export function recordedSource(): ExportSource & { readonly eventLog: () => string[] } {

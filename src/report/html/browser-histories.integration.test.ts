@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { runCli } from '../../e2e/support/test-cli.ts';
+import { runCli } from '../../../test/e2e/support/test-cli.ts';
 import { hasBrowser } from '../../test-browser.ts';
 import { makeFolder } from '../../test-resources.ts';
 import { usePages } from './test-browser.ts';

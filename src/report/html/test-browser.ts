@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll } from 'vitest';
+import { buildTemplate, pages } from '../../../scripts/report-pages.mjs';
 import type { BugTable, CheckerResult, RunSummary } from '../../core/index.ts';
 import { launchBrowser, type Opened, openPage } from '../../test-browser.ts';
 import { collectCampaign } from '../campaign/index.ts';
 import { collectReport } from '../data/index.ts';
 import { makeRun, type TestRun } from '../test-runs/index.ts';
 import type { CampaignDocument } from '../words/index.ts';
-import { buildTemplate, pages } from './build.mjs';
 import { renderBugs, renderCampaign, renderReport } from './render.ts';
 
 export interface Opening {

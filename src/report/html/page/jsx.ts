@@ -1,2 +1,2 @@
-/** What JSX calls in a bundled page (`../build.mjs`). No variable of a component has these names, so none shadows them. */
+/** What JSX calls in a bundled page (`scripts/report-pages.mjs`). No variable of a component has these names, so none shadows them. */
 export { Fragment as JsxFragment, h as jsxElement } from 'preact';

@@ -1,0 +1,22 @@
+/** The pages of docs/reference, which are generated from the code. `npm run docs` writes them, and a test compares them. */
+
+import { bugsPage } from './bugs.ts';
+import { checkersPage } from './checkers.ts';
+import { commandsPage } from './commands.ts';
+import { faultsPage } from './faults.ts';
+import { modulePage } from './module.ts';
+import { scenariosPage } from './scenarios.ts';
+import { suitePage } from './suite.ts';
+import { workloadsPage } from './workloads.ts';
+
+/** Keyed by the name of the file. */
+export const referencePages: Readonly<Record<string, () => string>> = {
+  'commands.md': commandsPage,
+  'module.md': modulePage,
+  'bugs.md': bugsPage,
+  'checkers.md': checkersPage,
+  'scenarios.md': scenariosPage,
+  'faults.md': faultsPage,
+  'suite.md': suitePage,
+  'workloads.md': workloadsPage,
+};

@@ -1,0 +1,14 @@
+import { scenarioGroups } from '../../src/nemesis/index.ts';
+import { code, page, table } from './markdown.ts';
+
+export function scenariosPage(): string {
+  const sections = scenarioGroups.flatMap(({ title, introduction, scenarios }) => {
+    const rows = scenarios.map(({ name, description }) => [code(name), description]);
+    return [`## ${title}`, introduction, table(['scenario', 'what it does'], rows)];
+  });
+  return page(
+    'Scenarios',
+    'A scenario is a test case: a sequence of [faults](faults.md) that waits for what the system does. A default run has them in turn, and [`--scenario`](commands.md#scenarios) gives each a run of its own. `npx faultline list scenarios` prints them, and a module can [add its own](extending.md#scenarios). [`faultline maelstrom test`](maelstrom.md) has one more schedule, which follows the nemesis of Maelstrom.',
+    ...sections,
+  );
+}

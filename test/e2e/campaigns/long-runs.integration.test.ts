@@ -1,0 +1,125 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import type { RunVerdict } from '../../../src/core/index.ts';
+import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
+import { writeSuite } from '../support/test-suites.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+
+const partitions = 'nemesis: { faults: [partition-leader], interval: 2s, duration: 1s }';
+/** Without `raft-safety`, only the clients' answers show the bug. */
+const staleRead = `bug: stale-read, checkers: [linearizability], ${partitions}`;
+
+async function run(name: string, entry: string, ...args: string[]) {
+  const suite = writeSuite(folder.path, name, [`{ name: kv, seeds: 1, ${entry} }`]);
+  const result = await runCli(folder.path, 'run', suite, ...(args.includes('--world') ? [] : ['--world', 'simulated']), ...args);
+  const dir = latestRun(folder.path);
+  const verdict: RunVerdict = JSON.parse(readFileSync(join(dir, 'verdict.json'), 'utf8'));
+  return { ...result, dir, verdict };
+}
+
+const cli = (...args: string[]) => runCli(folder.path, ...args);
+
+describe('--stop-on-violation', () => {
+  it.each(['simulated', 'local'])('ends the load of a %s run at a wrong answer, and still reads the keys', async (world) => {
+    const { code, dir, verdict } = await run(`stop-${world}`, `timeLimit: 10m, ${staleRead}`, '--stop-on-violation', '--world', world);
+    expect(code).toBe(1);
+    expect(verdict.loadEnd?.reason).toBe('a violation was found, and --stop-on-violation was given');
+    expect(verdict.findings?.[0]).toMatchObject({ checker: 'linearizability' });
+    expect(readFileSync(join(dir, 'history.jsonl'), 'utf8')).toContain('"name":"final-reads"');
+  });
+
+  it.each([
+    ['a wrong answer', staleRead],
+    ['a finding in a trace', `bug: stale-read, ${partitions}`],
+  ])('leaves a simulation that replays exactly, after %s', async (_, entry) => {
+    const { dir, verdict } = await run('replayed', `timeLimit: 50s, ${entry}`, '--stop-on-violation');
+    expect(verdict.durationMs).toBeLessThan(40_000);
+    const replayed = await cli('replay', dir, '--reporter', 'json');
+    expect(JSON.parse(replayed.stdout)).toMatchObject({ identical: true, comparedBy: 'events' });
+  });
+
+  it.each([
+    ['drawn faults', staleRead],
+    ['scenarios', 'bug: stale-read, checkers: [linearizability], nemesis: { scenarios: true }'],
+  ])('leaves a run with %s that shrinks without its remaining hours, and says what it left out', async (_, entry) => {
+    const { dir, stdout } = await run('hours', `timeLimit: 8h, ${entry}`, '--stop-on-violation');
+    expect(stdout).toMatch(/^ {2}again .* --stop-on-violation$/m);
+    expect(stdout).toContain('the load ended early');
+    expect(stdout).not.toMatch(/^ {2}faults .*(failed|none planned)/m);
+    const shrunk = await cli('shrink', dir, '--budget', '1s', '--reporter', 'json');
+    expect(shrunk.code).toBe(0);
+    const plan = JSON.parse(readFileSync(join(JSON.parse(shrunk.stdout).dir, 'plan.json'), 'utf8'));
+    expect(plan.phases.safetyMs).toBeLessThan(60_000);
+  });
+
+  it('changes nothing in a run without a violation', async () => {
+    const plain = await run('plain', 'timeLimit: 5s');
+    const watched = await run('plain', 'timeLimit: 5s', '--stop-on-violation');
+    expect([watched.code, watched.verdict.digest]).toEqual([0, plain.verdict.digest]);
+  });
+
+  it('keeps the load of an entry that expects a violation', async () => {
+    const { code, verdict } = await run('expected', `timeLimit: 20s, expect: violation, ${staleRead}`, '--stop-on-violation');
+    expect([code, verdict.loadEnd]).toEqual([0, undefined]);
+  });
+});
+
+describe('a limit', () => {
+  it('of the disk ends the load, and the run stays inconclusive when it is checked again or replayed', async () => {
+    const { code, stdout, dir, verdict } = await run('disk', 'timeLimit: 10m, limits: { diskMiB: 1, minOkDuringFaults: 1 }');
+    expect(code).toBe(2);
+    expect(stdout.replace(/\s+/g, ' ')).toContain('limits.diskMiB allows 1 MiB');
+    expect(verdict.checkers['linearizability']).toEqual({ verdict: 'valid' });
+    expect((await cli('check', dir)).code).toBe(2);
+    expect(JSON.parse((await cli('replay', dir, '--reporter', 'json')).stdout)).toMatchObject({ identical: true });
+  });
+
+  it('of the memory ends the load on real processes', async () => {
+    const { code, verdict } = await run('memory', 'timeLimit: 10m, limits: { memoryMiB: 1 }', '--world', 'local');
+    expect(code).toBe(2);
+    expect(verdict.reason).toMatch(/^a limit ended the load after .*; Faultline used .* limits\.memoryMiB allows 1 MiB$/);
+  });
+
+  it('does not hide a violation', async () => {
+    const { code, verdict } = await run('both', `timeLimit: 10m, limits: { diskMiB: 10 }, ${staleRead}`);
+    expect([code, verdict.loadEnd?.reason]).toEqual([1, expect.stringContaining('limits.diskMiB')]);
+  });
+});
+
+describe('traces: retain-on-failure', () => {
+  const hasTraces = (dir: string) => ['trace', 'events.log'].map((name) => existsSync(join(dir, name)));
+
+  it('removes the traces of a pass, which can still be checked, replayed and reported', async () => {
+    const { code, dir } = await run('discarded', 'traces: retain-on-failure');
+    expect([code, hasTraces(dir)]).toEqual([0, [false, false]]);
+    const checked = await cli('check', dir, '--reporter', 'json');
+    expect(checked.code).toBe(0);
+    expect(JSON.parse(checked.stdout).runs[0].note).toContain('raft-safety did not run again');
+    expect((await cli('replay', dir)).code).toBe(0);
+    expect((await cli('report', dir)).code).toBe(0);
+  });
+
+  it.each([
+    ['a violation', `timeLimit: 10s, ${staleRead}`, 1],
+    ['an inconclusive run', 'limits: { minOkDuringFaults: 100000 }', 2],
+    ['a run that misses a limit of the gate', 'gate: { minOk: 100000 }', 1],
+  ])('keeps those of %s', async (_, entry, expected) => {
+    const { code, dir } = await run('kept', `traces: retain-on-failure, ${entry}`);
+    expect([code, hasTraces(dir)]).toEqual([expected, [true, true]]);
+  });
+});
+
+it('checks a history that does not fit into memory like a short one, and leaves no temporary file', async () => {
+  const { code, dir, verdict } = await run('spilled', `timeLimit: 14s, nodes: 1, concurrency: 60, rate: 1800, nemesis: none`);
+  expect(code).toBe(0);
+  const events = readFileSync(join(dir, 'history.jsonl'), 'utf8').trim().split('\n');
+  expect(events.length).toBeGreaterThan(40_000);
+  expect(verdict.ops.ok).toBe(events.filter((line) => line.includes('"type":"ok"')).length);
+  expect(verdict.results['linearizability']?.counts?.['operations']).toBe(events.filter((line) => line.includes('"type":"invoke"')).length);
+  expect(readdirSync(dir).filter((name) => name.startsWith('.'))).toEqual([]);
+  const checked = await cli('check', dir, '--reporter', 'json');
+  expect(JSON.parse(checked.stdout).runs[0]).toMatchObject({ outcome: 'pass', ops: verdict.ops });
+});

@@ -1,0 +1,43 @@
+/** A private Podman behind Docker's API. It needs root, reaches no other network, and ends with all its containers when this process does. */
+import { chownSync, existsSync } from 'node:fs';
+import { get } from 'node:http';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { deadline, until } from '../../../src/test-wait.ts';
+
+export interface Podman {
+  readonly socket: string;
+  /** Runs `docker-compose` in this folder, and returns its output. */
+  compose(cwd: string, ...args: string[]): Promise<string>;
+  /** Without systemd, Podman runs a health check only when asked. Does nothing if the container does not run. */
+  checkHealth(container: string): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** The engine has each of `tags` of the OCI layout `folder/images` as `localhost/TAG`. */
+export async function startPodman(folder: string, tags: readonly string[]): Promise<Podman> {
+  const script = fileURLToPath(new URL('./test-podman.sh', import.meta.url));
+  const namespaces = ['--net', '--mount', '--cgroup', '--pid', '--fork', '--kill-child', '--mount-proc'];
+  const engine = execa('unshare', [...namespaces, 'sh', '-e', script, ...tags], { cwd: folder });
+  const socket = join(folder, 'podman.sock');
+  const ask = (path: string): Promise<boolean> =>
+    new Promise((resolve) => {
+      get({ socketPath: socket, path, agent: false }, (answer) => resolve(answer.resume().statusCode === 200)).on('error', () =>
+        resolve(false),
+      );
+    });
+  await Promise.race([engine, until('Podman to answer', async () => existsSync(socket) && (await ask('/_ping')))]);
+  // The program under test runs as nobody.
+  chownSync(socket, 65_534, 65_534);
+  const env = { DOCKER_HOST: `unix://${socket}`, DOCKER_CONFIG: join(folder, 'docker'), DOCKER_BUILDKIT: '0' };
+  return {
+    socket,
+    compose: async (cwd, ...args) => (await execa('docker-compose', args, { cwd, env, stdin: 'ignore', timeout: deadline.timeout })).stdout,
+    checkHealth: async (container) => void (await ask(`/v4.0.0/libpod/containers/${container}/healthcheck`)),
+    async stop() {
+      engine.stdin.end();
+      await engine;
+    },
+  };
+}
