@@ -1,6 +1,6 @@
 /**
  * Writers and watchers of one stream of changes. The workload remembers each watcher's position, so every `watch` says where it begins and
- * can be checked by itself. docs/reference/eventual.md describes the operations.
+ * can be checked by itself. docs/guides/eventual.md describes the operations.
  */
 import { type Draw, isJsonObject, type Json, type Plan, type WatchRequest, type Workload } from '../src/core/index.ts';
 import { renameInFields, renameInSteps } from './rename-keys.ts';
@@ -20,7 +20,7 @@ export const watch: Workload = {
   description: 'Watchers get every change once and in order, also after a reconnect or a compaction.',
   about: {
     property:
-      'A `put` or `delete` that changes a key answers with its revision. Up to half of the clients follow one stream for as long as that lasts. The others also write, compact, and open new streams. A watcher whose revision was compacted resumes from a `list`. In the end every watcher catches up. See [the operations](eventual.md#watches).',
+      'A `put` or `delete` that changes a key answers with its revision. Up to half of the clients follow one stream for as long as that lasts. The others also write, compact, and open new streams. A watcher whose revision was compacted resumes from a `list`. In the end every watcher catches up. See [the operations](../guides/eventual.md#watches).',
     broken:
       'An event that is missing, repeated, out of order or never written; two changes at one revision; a revision that decreases; a wrong snapshot; history that is gone without a compaction.',
     cannotSee:

@@ -24,7 +24,7 @@ const about: About = {
     'In a store whose key ranges move between groups, a range never has two serving owners, and a move neither loses nor repeats a write.',
   broken: 'A trace event that names the key and the move: g1 applied a write to key k3 despite the move from g1 to g4 in configuration 2.',
   cannotSee:
-    'Whether a chunk has the right values, and moves that never end. On real processes the times of different nodes are not compared, so a deletion is only found to be early if the copy never became durable. The checker relies on the trace events that docs/reference/sharded-raft.md lists. If the trace has a gap, the verdict is `unknown`, unless the other events prove a violation.',
+    'Whether a chunk has the right values, and moves that never end. On real processes the times of different nodes are not compared, so a deletion is only found to be early if the copy never became durable. The checker relies on the trace events that nodes/sharded-raft/README.md lists. If the trace has a gap, the verdict is `unknown`, unless the other events prove a violation.',
   from: 'The sharded key-value store of MIT 6.824.',
 };
 

@@ -1,7 +1,7 @@
 /**
  * The front end for all histories that were recorded elsewhere: a file, or records in memory. porcupine-wasm reads them, by the rules of its
  * own command. This module refuses the options that a model has no use for, and turns errors into messages.
- * docs/reference/histories.md has the rules.
+ * docs/guides/histories.md has the rules.
  */
 export { furtherData, ReadingLog, type Source, type Vocabulary } from 'porcupine-wasm/internal/reading';
 export {

@@ -27,7 +27,7 @@ export const listAppend: Checker = {
       'No anomaly occurs that the promised level forbids. Reads show the order of appends, and so the dependencies of transactions.',
     broken: 'A cycle of dependencies, such as write skew (G2-item), or a read that is wrong by itself, such as an aborted read (G1a).',
     cannotSee:
-      'Anomalies of predicates, such as phantoms, and those that need equal values or deletions. A rule applies only if the promised [level](transactions.md#levels) forbids its anomaly.',
+      'Anomalies of predicates, such as phantoms, and those that need equal values or deletions. A rule applies only if the promised [level](../guides/transactions.md#levels) forbids its anomaly.',
     from,
   },
   ...checkerOf('list-append', rules),

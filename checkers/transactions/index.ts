@@ -1,6 +1,6 @@
 /**
  * Checks the isolation of transactions, as Elle does: infers their dependencies from unique values, and looks for the cycles and other
- * anomalies that the promised level forbids. Where reads leave the order of writes open, it searches for one. See docs/reference/transactions.md.
+ * anomalies that the promised level forbids. Where reads leave the order of writes open, it searches for one. See docs/guides/transactions.md.
  */
 
 export { isListOfBalances } from './balances.ts';

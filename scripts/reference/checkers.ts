@@ -14,7 +14,7 @@ export function checkersPage(): string {
     'These checkers do not depend on the suite or `--checkers`.',
     ...builtInChecks.map(describeChecker),
     '## History files',
-    `\`npx faultline check results/latest/history.jsonl --model kv\` checks a history file of any system with one model: ${fileModelNames.map(code).join(', ')}. [History files](histories.md) describes the formats, the options and the limits.`,
+    `\`npx faultline check results/latest/history.jsonl --model kv\` checks a history file of any system with one model: ${fileModelNames.map(code).join(', ')}. [History files](../guides/histories.md) describes the formats, the options and the limits.`,
   );
 }
 

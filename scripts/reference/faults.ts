@@ -9,7 +9,7 @@ import { ownFields } from './step-fields.ts';
 export function faultsPage(): string {
   return page(
     'Faults',
-    'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. The name of a fault of one system is also a kind, with the field `target`. `npx faultline list kill-leader` says what that fault tests and how its effect is proven, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](module-rules.md#which-faults-work) explains what your own system must provide for each fault.',
+    'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. The name of a fault of one system is also a kind, with the field `target`. `npx faultline list kill-leader` says what that fault tests and how its effect is proven, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](../guides/your-system.md#which-faults-work) explains what your own system must provide for each fault.',
     'The weight of a name is its expected effect on a cluster that needs a majority: with `soft`, it keeps working; with `hard`, it loses some nodes; with `fatal`, it stops until the fault ends. A soft fault may overlap a hard one. The column `where` is about real processes, and fields with `?` are optional.',
     ...[...new Set(faultsOf(builtInSystems).map(([kind]) => sectionOf(kind)))].map(describeFaults),
     stepsText,
@@ -18,7 +18,7 @@ export function faultsPage(): string {
 
 const stepsText = `## Steps
 
-A step of a schedule has a \`kind\`, begins \`at\` a time or \`on\` an event, and lasts \`for\` a time, \`until\` \`{ at }\` or \`{ event }\`, or to the end of the phase. The fields that several kinds share are in [suite.md](suite.md#a-step-of-a-schedule). The verdict has its state: \`in-force\` (an effect was seen), \`idle\` (it had no effect), \`merged\` (another fault had already stopped its target) or \`missing\` (it could not be applied or proven). [Goals](goals.md) says which states a pass needs.`;
+A step of a schedule has a \`kind\`, begins \`at\` a time or \`on\` an event, and lasts \`for\` a time, \`until\` \`{ at }\` or \`{ event }\`, or to the end of the phase. The fields that several kinds share are in [suite.md](suite.md#a-step-of-a-schedule). The verdict has its state: \`in-force\` (an effect was seen), \`idle\` (it had no effect), \`merged\` (another fault had already stopped its target) or \`missing\` (it could not be applied or proven). [Goals](../concepts.md) says which states a pass needs.`;
 
 /** The faults of a system share one section. Every other fault is in the section of its family. */
 function sectionOf(kind: string): string {
@@ -76,7 +76,7 @@ function worldOf(kind: string): string {
     ...(needsTracer === true ? ['with the program `strace`'] : []),
     ...(needsCompiler === true ? ['with a C compiler'] : []),
   ];
-  if (needs.length > 0) return `Linux, ${needs.join(' and ')}${needsFuseDisk(kind) ? '; or on a [FUSE disk](disks.md)' : ''}`;
+  if (needs.length > 0) return `Linux, ${needs.join(' and ')}${needsFuseDisk(kind) ? '; or on a [FUSE disk](../guides/disks.md)' : ''}`;
   if (localCapabilities('linux').can(kind) !== true) return 'simulation only';
   return localCapabilities('darwin').can(kind) === true ? 'everywhere' : 'not on macOS';
 }

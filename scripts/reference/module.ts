@@ -19,8 +19,8 @@ export function modulePage(): string {
   });
   return page(
     'Fields of a module',
-    'What `defineSystem({ ... })` takes. [Test your own system](../guides/your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](extending.md#protocols-over-env): a class over `Env` that runs as processes and in simulation.',
-    'Such a module is one service, and the tables give its defaults and required fields. In an [application](applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
+    'What `defineSystem({ ... })` takes. [Test your own system](../guides/your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](../guides/extending.md#protocols-over-env): a class over `Env` that runs as processes and in simulation.',
+    'Such a module is one service, and the tables give its defaults and required fields. In an [application](../guides/applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
     ...groups,
   );
 }

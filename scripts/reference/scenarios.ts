@@ -8,7 +8,7 @@ export function scenariosPage(): string {
   });
   return page(
     'Scenarios',
-    'A scenario is a test case: a sequence of [faults](faults.md) that waits for what the system does. A default run has them in turn, and [`--scenario`](commands.md#scenarios) gives each a run of its own. `npx faultline list scenarios` prints them, and a module can [add its own](extending.md#scenarios). [`faultline maelstrom test`](maelstrom.md) has one more schedule, which follows the nemesis of Maelstrom.',
+    'A scenario is a test case: a sequence of [faults](faults.md) that waits for what the system does. A default run has them in turn, and [`--scenario`](../guides/suites.md#scenarios) gives each a run of its own. `npx faultline list scenarios` prints them, and a module can [add its own](../guides/extending.md#scenarios). [`faultline maelstrom test`](../guides/maelstrom.md) has one more schedule, which follows the nemesis of Maelstrom.',
     ...sections,
   );
 }

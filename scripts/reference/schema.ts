@@ -29,7 +29,7 @@ export function withInner(key: string, schema: Schema): string[][] {
 }
 
 export function row(key: string, schema: Schema): string[] {
-  const form = key === 'consistency' ? 'a [level](transactions.md#levels)' : formOf(schema);
+  const form = key === 'consistency' ? 'a [level](../guides/transactions.md#levels)' : formOf(schema);
   return [code(key), form, resolve(schema).description ?? ''];
 }
 

@@ -8,7 +8,7 @@ import { ownFields, sharedFields } from './step-fields.ts';
 export function suitePage(): string {
   return page(
     'Suites',
-    'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) has an example. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds, but the times of `gate` need a unit. [Deadlines](deadlines.md) says when a time limit is extended.',
+    'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) has an example. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds, but the times of `gate` need a unit. [Deadlines](../concepts.md) says when a time limit is extended.',
     table(['key', 'value', 'meaning'], keyRows(suiteSchema())),
     '## Defaults',
     `By default, on real processes, a suite for ${code(defaultSystemName)} has these values. Other systems may have their own, and generated faults may add a majority phase and clients.`,

@@ -1,4 +1,4 @@
-/** The consistency levels that a system can promise for its transactions. docs/reference/transactions.md defines them. */
+/** The consistency levels that a system can promise for its transactions. docs/guides/transactions.md defines them. */
 import { badInput } from './error.ts';
 
 /** Elle's names, and those of Biswas and Enea. No level comes before a weaker one. */

@@ -1,4 +1,4 @@
-/** Programs that run from a container image. docs/reference/images.md explains how they run. */
+/** Programs that run from a container image. docs/guides/images.md explains how they run. */
 import type { NodeId } from './operation.ts';
 
 /** What a command may have to run from an image. Its `file` and `cwd` are then in the image, and an empty `file` is the image's entrypoint. */

@@ -1,4 +1,4 @@
-/** Versions of stored files (docs/reference/formats.md): upgrades of what earlier releases wrote, and the message for what a later one wrote. */
+/** Versions of stored files (docs/formats.md): upgrades of what earlier releases wrote, and the message for what a later one wrote. */
 import { isJsonObject, type Json, type JsonObject } from './json.ts';
 
 /** A message if the file's `format` is later than `newest`. Such a file is neither damaged nor to be replaced. */

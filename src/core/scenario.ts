@@ -1,4 +1,4 @@
-/** The one type of scenario: for those in `src/scenarios`, and for a module's field `scenarios`. docs/reference/extending.md has examples. */
+/** The one type of scenario: for those in `src/scenarios`, and for a module's field `scenarios`. docs/guides/extending.md has examples. */
 import type { FaultSpec } from './faults/kinds.ts';
 import type { Goal } from './goal.ts';
 import type { NodeId } from './operation.ts';

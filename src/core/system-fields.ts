@@ -123,7 +123,7 @@ export interface ServiceNodes {
    */
   access?(settings: JsonObject): Access | undefined;
   /**
-   * On the FUSE disk and in a simulated Node program: [which changes of names](disks.md) the fsync of a file makes durable,
+   * On the FUSE disk and in a simulated Node program: [which changes of names](../guides/disks.md) the fsync of a file makes durable,
    * `posix` or `ext4`.
    */
   readonly fileSystem?: 'ext4' | 'posix';
@@ -232,7 +232,7 @@ export interface ServiceObservation {
   /** Reads the role and progress of a node from a trace event. Faults on a leader, the report, exports and the live view use them. */
   observe?(event: TraceEvent): Observation | undefined;
   /**
-   * The kinds of events of which the trace has every occurrence, or a checker's shorthands for them, like `storage`. [`raft-safety`](raft-safety.md)
+   * The kinds of events of which the trace has every occurrence, or a checker's shorthands for them, like `storage`. [`raft-safety`](../guides/raft.md)
    * needs them for the rules that rest on the absence of an event.
    */
   readonly traceContains?: readonly string[];
@@ -304,7 +304,7 @@ export interface SystemCatalog {
   readonly durable?: boolean;
   /** Instead of `durable`, if that depends on the settings, the number of nodes or the `args` of the run. */
   durableIf?(settings: JsonObject, nodeCount: number, args: readonly string[]): boolean;
-  /** [Scenarios](extending.md#scenarios) of its own: sequences of faults that wait for what the system does. They need generated faults. */
+  /** [Scenarios](../guides/extending.md#scenarios) of its own: sequences of faults that wait for what the system does. They need generated faults. */
   readonly scenarios?: readonly Scenario<ScenarioPlace>[];
   /** Schedules of faults for `--plan NAME`: `{ description, faults }` by name, optionally with `nodeCount`, `config`, `workload` and `load`. */
   readonly plans: Readonly<Record<string, DirectedPlan>>;

@@ -18,7 +18,7 @@ export const scenarioGroups: readonly Section[] = [
   {
     title: 'Failovers',
     introduction:
-      'These are [the default of a cluster](failovers.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order. A pass lists those that were not triggered under `not tested`.',
+      'These are [the default of a cluster](../guides/suites.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order. A pass lists those that were not triggered under `not tested`.',
     scenarios: membersOf('failover'),
   },
   {
@@ -30,13 +30,13 @@ export const scenarioGroups: readonly Section[] = [
   {
     title: 'For applications',
     introduction:
-      'These are part of [the default of a system with services](applications.md#faults), and of a suite with `nemesis.scenarios: true` and no `interval`. There they need a time limit of at least 20 s. Each has a goal at each service or link where it applies.',
+      'These are part of [the default of a system with services](../guides/applications.md#faults), and of a suite with `nemesis.scenarios: true` and no `interval`. There they need a time limit of at least 20 s. Each has a goal at each service or link where it applies.',
     scenarios: membersOf('application'),
   },
   {
     title: 'For coverage',
     introduction:
-      'These bring each kind of fault to each service or link. The faults of any scenario or schedule can meet their [goals](goals.md), and a pass lists the open ones under `not tested`.',
+      'These bring each kind of fault to each service or link. The faults of any scenario or schedule can meet their [goals](../concepts.md), and a pass lists the open ones under `not tested`.',
     scenarios: membersOf('coverage'),
   },
   {

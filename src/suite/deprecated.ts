@@ -1,4 +1,4 @@
-/** What suites written for earlier releases may contain. docs/reference/formats.md lists all deprecated spellings. */
+/** What suites written for earlier releases may contain. docs/formats.md lists all deprecated spellings. */
 import { isJsonObject } from '../core/index.ts';
 import type { Path, Problem } from './problems.ts';
 

@@ -1,6 +1,6 @@
 /**
  * What modules written for earlier releases rely on: `leads`, `tell`, and contexts and launches that their own tests build without the
- * newer fields. The harness uses none of it. docs/reference/formats.md lists all deprecated spellings.
+ * newer fields. The harness uses none of it. docs/formats.md lists all deprecated spellings.
  */
 import type * as Core from '../core/index.ts';
 import { named } from './module-failure.ts';

@@ -22,7 +22,7 @@ const optionsSchema = shape(
 
 /**
  * The `client` of a system whose driver is not written in JavaScript. One process serves all clients of a run: it reads requests from its
- * standard input and writes answers to its standard output, as lines of JSON (docs/reference/program-client.md). On real processes only.
+ * standard input and writes answers to its standard output, as lines of JSON (docs/guides/program-client.md). On real processes only.
  */
 export function programClient(options: ProgramClientOptions): (context: ClientContext) => Client {
   const problems = problemsIn(optionsSchema, options);

@@ -52,8 +52,8 @@ describe.each(['local', 'simulated'])('in the world %s', (world) => {
     });
   });
 
-  it('the module in docs/reference/stdio.md works', async () => {
-    const page = readFileSync(join(repository, 'docs/reference/stdio.md'), 'utf8');
+  it('the module in docs/guides/maelstrom.md works', async () => {
+    const page = readFileSync(join(repository, 'docs/guides/maelstrom.md'), 'utf8');
     for (const [text, name = ''] of page.matchAll(/(?<=```js\n)\/\/ (\S+\.mjs)\n[\s\S]*?(?=```)/g))
       writeFileSync(join(folder.path, name), text);
     const { outcome, explanation, checkers } = await run(world, { system: './system.mjs', config: {}, nodes: 1, workload: 'register' });

@@ -1,4 +1,4 @@
-/** Options and values that earlier releases had. docs/reference/formats.md lists all deprecated spellings. */
+/** Options and values that earlier releases had. docs/formats.md lists all deprecated spellings. */
 import { type Command, Option } from 'commander';
 
 const replacements: ReadonlyMap<string, string> = new Map([['--explore guided', 'swarm']]);

@@ -61,7 +61,7 @@ export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
   goals: [{ of: 'disk', test: 'power cuts', event: 'loses power' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'power-cut' },
-  onlyWhere: 'Linux, with `notesDurable` or as root; or on a [FUSE disk](disks.md)',
+  onlyWhere: 'Linux, with `notesDurable` or as root; or on a [FUSE disk](../guides/disks.md)',
   needsProc: true,
   drawn: {
     'power-cut': hard('cuts the power of one node, which loses unsynced data', 1, () => ({ kind: 'power-cut', target: 'one' })),

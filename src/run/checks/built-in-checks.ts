@@ -18,7 +18,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     description: 'The run has met its goals: the faults reached their targets, and operations succeeded meanwhile.',
     about: {
       property:
-        'Every [required goal](goals.md) has evidence, for example that the faults became active, and that enough operations succeeded meanwhile.',
+        'Every [required goal](../concepts.md) has evidence, for example that the faults became active, and that enough operations succeeded meanwhile.',
       broken: 'A run that proves nothing is never a pass: the verdict is `unknown`, with the open goals, and the run is inconclusive.',
       cannotSee:
         'Whether a fault came at the moment that matters. What the options have ruled out is not required. Where service was impossible in theory (too many disks lost for a majority), fewer operations are required.',
@@ -38,7 +38,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       broken:
         'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve.',
       cannotSee:
-        "What happens after the bounds. Real processes get [extra time](deadlines.md) to restart and converge; if they need it, the report says `slow`. Time in which the harness stood still does not count. A finding is inconclusive if the run was [starved](deadlines.md#starved-runs) after its load, or if it rests on an exception in a module's `status`. Without final reads, a node that stops answering clients is at most inconclusive.",
+        "What happens after the bounds. Real processes get [extra time](../concepts.md) to restart and converge; if they need it, the report says `slow`. Time in which the harness stood still does not count. A finding is inconclusive if the run was [starved](../concepts.md#starved-runs) after its load, or if it rests on an exception in a module's `status`. Without final reads, a node that stops answering clients is at most inconclusive.",
       from: "TigerBeetle's VOPR, which heals a core only and asks it to converge: a livelock under a lasting one-way partition does not show where every fault ends.",
     },
   },
@@ -51,7 +51,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       broken:
         "A crash. The finding has the exit code or signal, the last lines of the node's log, and the last faults that changed its files.",
       cannotSee:
-        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Nor is an exit that `restart` or [the rules for applications](applications.md#rules-for-every-application) allow. Panics and stack traces that no pattern matches are no violation, and [`logPatterns`](module.md#roles-traces-and-logs) excuses some lines that match. A process that hangs is left to `liveness`.',
+        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Nor is an exit that `restart` or [the rules for applications](../guides/applications.md#rules-for-every-application) allow. Panics and stack traces that no pattern matches are no violation, and [`logPatterns`](module.md#roles-traces-and-logs) excuses some lines that match. A process that hangs is left to `liveness`.',
       from: "Jepsen's log-file-pattern checkers, which look for panics in the logs.",
     },
   },

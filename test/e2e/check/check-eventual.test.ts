@@ -15,7 +15,7 @@ function saved(name: string, text: string): string {
 }
 
 it("prints what the manual shows for the manual's history, and has the same in JSON", async () => {
-  const manual = readFileSync(new URL('../../../docs/reference/eventual.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/guides/eventual.md', import.meta.url), 'utf8');
   saved('history.jsonl', /```json\n(.*?)```/s.exec(manual)?.[1] ?? '');
   const { code, stdout } = await cli('check history.jsonl --model set-full --reporter text --reporter json=out.json');
   expect(code).toBe(1);

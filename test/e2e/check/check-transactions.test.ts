@@ -28,7 +28,7 @@ describe('faultline check FILE --model list-append', () => {
   it('prints what the manual shows', async () => {
     const { code, stdout } = await checkSkew('--consistency', 'serializable');
     expect(code).toBe(1);
-    expect(readFileSync(new URL('../../../docs/reference/transactions.md', import.meta.url), 'utf8')).toContain(
+    expect(readFileSync(new URL('../../../docs/guides/transactions.md', import.meta.url), 'utf8')).toContain(
       stdout.replace(/[\d.]+ ms/, '3.1 ms'),
     );
   });
@@ -73,7 +73,7 @@ describe('faultline check FILE --model rw-register', () => {
       .slice(2, 12)
       .map((line) => line.slice(9));
     expect(finding.at(-1)).toContain('Every order');
-    expect(readFileSync(new URL('../../../docs/reference/transactions.md', import.meta.url), 'utf8')).toContain(finding.join('\n'));
+    expect(readFileSync(new URL('../../../docs/guides/transactions.md', import.meta.url), 'utf8')).toContain(finding.join('\n'));
   });
 
   it('is inconclusive at its memory limit, unless that is accepted', async () => {

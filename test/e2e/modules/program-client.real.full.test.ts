@@ -1,4 +1,4 @@
-/** A client that is a program, with other workloads, worlds and commands, and the examples of docs/reference/program-client.md. */
+/** A client that is a program, with other workloads, worlds and commands, and the examples of docs/guides/program-client.md. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

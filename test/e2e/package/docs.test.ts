@@ -12,6 +12,7 @@ const pages = [
   'README.md',
   'CHANGELOG.md',
   'nodes/README.md',
+  'nodes/sharded-raft/README.md',
   'workloads/suites/README.md',
   'checkers/porcupine-wasm/README.md',
   ...['docs', 'docs/walkthroughs', 'docs/guides', 'docs/reference', 'docs/lessons'].flatMap((folder) =>
@@ -64,7 +65,7 @@ it('the page on containers has the flags of the dev container', () => {
 });
 
 it('the page on client programs shows the examples as they are', () => {
-  const files = stepsOf(readFileSync(join(root, 'docs/reference/program-client.md'), 'utf8')).filter((step) => step.kind !== 'command');
+  const files = stepsOf(readFileSync(join(root, 'docs/guides/program-client.md'), 'utf8')).filter((step) => step.kind !== 'command');
   expect(files).toHaveLength(3);
   for (const { path, text } of files) expect(text).toBe(readFileSync(join(root, 'docs/examples/program-client', path), 'utf8'));
 });

@@ -1,4 +1,4 @@
-/** In a project that installed only the packed file: the example's test, and every command of the README and docs/reference/commands.md. */
+/** In a project that installed only the packed file: the example's test, and every command of the README and docs/guides/suites.md. */
 import { spawn, spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -43,8 +43,8 @@ describe('the test of the example', () => {
   }
 });
 
-describe('the README and the page of commands', () => {
-  const pages = readText('README.md') + readText('docs/reference/commands.md');
+describe('the README and the page on suites', () => {
+  const pages = readText('README.md') + readText('docs/guides/suites.md');
   const commands = [...pages.matchAll(/^ {4}(npx faultline .+?)(?: {2,}.*)?$|`(npx faultline [^`]+)`/gm)].map(
     ([, line, inline]) => line ?? inline ?? '',
   );

@@ -1,4 +1,4 @@
-/** `faultline check` for history files. docs/reference/histories.md describes their forms. */
+/** `faultline check` for history files. docs/guides/histories.md describes their forms. */
 
 import {
   badInput,

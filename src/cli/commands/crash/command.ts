@@ -29,7 +29,7 @@ export function crashCommand(): Command {
     .option('--seed <n>', 'seed of the load of a system; default: 1', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .option('--nemesis <crashes>', 'some of kill, power-cut and io-error, separated by commas; default: kill,power-cut')
     .addOption(
-      new Option('--file-system <model>', 'what a power cut can lose (docs/reference/disks.md)').choices(['default', 'ext4', 'posix']),
+      new Option('--file-system <model>', 'what a power cut can lose (docs/guides/disks.md)').choices(['default', 'ext4', 'posix']),
     )
     .addOption(new Option('--scenario <names>').hideHelp().argParser(refuseScenario))
     .addOption(knownOption)

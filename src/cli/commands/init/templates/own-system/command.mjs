@@ -3,7 +3,7 @@
  * Describes a system that clients use through a command: here Redis and `redis-cli`, with one primary and its replicas. It works at once if
  * both are installed. Replace them by your own, then try each step: npx faultline doctor --system ./faultline/system.mjs
  *
- * Each operation starts a process. That is too slow for Python or a JVM: use `programClient` there (docs/reference/program-client.md).
+ * Each operation starts a process. That is too slow for Python or a JVM: use `programClient` there (docs/guides/program-client.md).
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';

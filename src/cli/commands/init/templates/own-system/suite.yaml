@@ -28,7 +28,7 @@ entries:
     description: Nodes are cut off from each other, killed and paused, and their connections are reset.
     seeds: 1..3
     # The faults, scenarios and time of a default run. Your module says which scenarios apply (`whoServes`, `durable`), and how long an
-    # election takes (`timing`): see docs/reference/failovers.md. A short `timeLimit` would leave scenarios out.
+    # election takes (`timing`): see docs/guides/suites.md. A short `timeLimit` would leave scenarios out.
     nemesis: { scenarios: true }
 
   - name: control
