@@ -1,4 +1,5 @@
 import type { Span } from './spans.ts';
+import type { FieldsOfKeys, gateKeys } from './suite-keys.ts';
 import type { Ms } from './time.ts';
 
 /**
@@ -99,15 +100,7 @@ export interface CpuUse {
 }
 
 /** The limits of one entry of a suite. The limit "no violation" always applies in addition. */
-export interface GateLimits {
-  /** In each run, at least this share of the operations invoked during faults must be answered. */
-  readonly availabilityDuringFaults?: number;
-  /** In each run, outside faults. */
-  readonly p99Ms?: Ms;
-  readonly p99DuringFaultsMs?: Ms;
-  readonly recoveryMs?: Ms;
-  readonly downtimeMs?: Ms;
-  readonly minOk?: number;
+export interface GateLimits extends FieldsOfKeys<typeof gateKeys> {
   /** In each run, by the name of a checker's figure. */
   readonly figures?: Readonly<Record<string, FigureLimit>>;
   readonly coverage?: {

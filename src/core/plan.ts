@@ -9,6 +9,7 @@ import type { NodeId, Operation } from './operation.ts';
 import type { QueuePromises } from './queue-promises.ts';
 import type { ScenarioSelection, ScenarioTurn } from './scenario-result.ts';
 import type { ServicePlan } from './services.ts';
+import type { FieldsOfKeys, limitKeys, loadKeys, phaseKeys } from './suite-keys.ts';
 import type { ClockRule, Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
@@ -265,13 +266,8 @@ export interface WorkloadPlan {
 /** In the busy times of a load, clients send this many times as many operations. */
 export const BUSY_FACTOR = 6;
 
-export interface LoadPlan {
-  /** Client threads; thread i has its home at node i mod n. */
-  readonly concurrency: number;
-  /** Operations per second of all clients together. 0: each client sends its next operation as soon as it has an answer. */
-  readonly ratePerSecond: number;
-  readonly attemptTimeoutMs: Ms;
-  readonly operationTimeoutMs: Ms;
+/** Client thread i has its home at node i mod n. */
+export interface LoadPlan extends FieldsOfKeys<typeof loadKeys> {
   /** After a time-out a client asks the same node again, as if it knew no other. Absent: it tries the next one. */
   readonly staysAfterTimeout?: true;
   /** Some clients only read, and some wait for their writes (`src/run/clients/roles.ts`). Absent: all clients are alike. */
@@ -291,43 +287,16 @@ export interface ClientRolesPlan {
   readonly longTimeoutMs: Ms;
 }
 
-export interface PhasesPlan {
-  readonly readyTimeoutMs: Ms;
-  /** The services whose nodes get less time than that, by name. */
+export interface PhasesPlan extends FieldsOfKeys<typeof phaseKeys> {
+  /** The services whose nodes get less time than `readyTimeoutMs`, by name. */
   readonly readyTimeoutMsOf?: Readonly<Record<string, Ms>>;
-  readonly safetyMs: Ms;
-  /** The time within which the core must elect, commit and answer. 0: no core phase. */
-  readonly coreMs: Ms;
-  readonly convergenceMs: Ms;
-  /** The time without load or faults before the final reads. Default: 0. */
-  readonly settleMs?: Ms;
   /** The time between two status requests to a node, each node by itself. Absent: all are asked together, five times a second. */
   readonly statusIntervalMs?: Ms;
   /** Whether the load gives a replica less time than the final checks do before it takes a failure for a known hang. */
   readonly restartsHangsEarly?: true;
-  /** 0: no final reads. */
-  readonly finalReadsMs: Ms;
-  readonly stopMs: Ms;
 }
 
-export interface LimitsPlan {
-  /** The load goes on after `safetyMs` until this many of its operations have ended `ok`. The run is vacuous if they do not. */
-  readonly minOk?: number;
-  /** The run is vacuous if fewer operations than this end `ok` while faults are in force. */
-  readonly minOkDuringFaults: number;
-  /** The run is vacuous if a larger share of its faults has no effect. Default: 0.5. */
-  readonly maxIdleFaults?: number;
-  /** The run is vacuous if no client reached more running nodes than this during most faults, unless `minOkDuringFaults` is 0. Default: 0. */
-  readonly maxUnreachedNodes?: number;
-  readonly checkerBudgetMs: Ms;
-  readonly checkerMemoryBytes: number;
-  /** The load ends when the harness uses this much memory. Default: when the machine's memory or Node's heap is nearly used up. */
-  readonly memoryBytes?: number;
-  /** The load ends when the run has recorded this much. Default: when the disk is nearly full. */
-  readonly diskBytes?: number;
-  /** Event-loop lag of the harness above this limit is shaded in the report. */
-  readonly harnessLagMs: Ms;
-}
+export type LimitsPlan = FieldsOfKeys<typeof limitKeys>;
 
 /** A schedule written by hand for one situation. Values that neither it nor the suite gives have their defaults. */
 export interface DirectedPlan {

@@ -1,6 +1,8 @@
 import { badInput, defined, type FaultlineError, formatLocation, messageOf } from '../core/index.ts';
-import { buildEntry, buildPlans, expandEntries, filePathOf } from './build-entry.ts';
+import { buildEntry, buildPlans } from './build-entry.ts';
+import { filePathOf } from './build-steps.ts';
 import { upgradeSuite } from './deprecated.ts';
+import { expandEntries } from './expand-entries.ts';
 import { nestingProblem, readInputFile } from './input-file.ts';
 import { problemsOf } from './issues.ts';
 import { knownProblemsOfSuite } from './known-findings.ts';

@@ -16,10 +16,13 @@ import {
   type JsonObject,
   type LinkEnd,
   type LoadPlan,
+  limitKeys,
+  loadKeys,
   messageOf,
   minorityOf,
   type NodeId,
   type Plan,
+  phaseKeys,
   planFormat,
   planNamePattern,
   type ScriptedOperation,
@@ -32,6 +35,7 @@ import {
 import { checkNames } from './check-steps.ts';
 import { nestingProblem } from './input-file.ts';
 import { problemsOf } from './issues.ts';
+import { planShape } from './number-keys.ts';
 import {
   badValue,
   errorOf,
@@ -46,7 +50,7 @@ import {
 import { driftPpm, expectedPlanName, type FieldSchemas, jsonObject, knownSchema, stepUnion } from './shared-schema.ts';
 import { type KnownNames, knownBeside } from './suite.ts';
 import type { Same } from './suite-schema.ts';
-import { coreSchema, maxConcurrency, maxNodeCount, scriptSchema, simulationSchema } from './suite-schema.ts';
+import { coreSchema, maxNodeCount, scriptSchema, simulationSchema } from './suite-schema.ts';
 import { checkModule } from './system-module.ts';
 import { checkName, maxDurationMs } from './values.ts';
 
@@ -261,10 +265,7 @@ const plan = z.strictObject({
     ),
   }),
   load: z.strictObject({
-    concurrency: z.int().min(1).max(maxConcurrency),
-    ratePerSecond: z.number().min(0),
-    attemptTimeoutMs: z.number().gt(0),
-    operationTimeoutMs: z.number().gt(0),
+    ...planShape(loadKeys),
     staysAfterTimeout: z.exactOptional(z.literal(true)),
     roles: z.exactOptional(z.strictObject({ readRetryMs: z.number().gt(0), longTimeoutMs: z.number().gt(0) })),
     busy: z.exactOptional(z.array(z.tuple([ms, ms]))),
@@ -272,16 +273,12 @@ const plan = z.strictObject({
     script: z.exactOptional(scriptSchema),
   }),
   phases: z.strictObject({
-    readyTimeoutMs: ms,
-    readyTimeoutMsOf: z.exactOptional(z.record(z.string(), ms)),
+    ...planShape(phaseKeys),
+    // Unlike a suite, a plan may have a load of no time.
     safetyMs: ms,
-    coreMs: ms,
-    convergenceMs: ms,
-    settleMs: z.exactOptional(ms),
+    readyTimeoutMsOf: z.exactOptional(z.record(z.string(), ms)),
     statusIntervalMs: z.exactOptional(z.number().gt(0)),
     restartsHangsEarly: z.exactOptional(z.literal(true)),
-    finalReadsMs: ms,
-    stopMs: ms,
   }),
   faults: z.array(step),
   faultsDrawn: z.exactOptional(z.literal(true)),
@@ -311,17 +308,7 @@ const plan = z.strictObject({
   traces: z.exactOptional(z.literal('retain-on-failure')),
   known: z.exactOptional(knownSchema),
   checkers: z.array(name),
-  limits: z.strictObject({
-    minOkDuringFaults: z.int().min(0),
-    maxIdleFaults: z.exactOptional(z.number().min(0).max(1)),
-    minOk: z.exactOptional(z.int().min(1)),
-    maxUnreachedNodes: z.exactOptional(z.int().min(0)),
-    checkerBudgetMs: ms,
-    checkerMemoryBytes: z.number().min(0),
-    memoryBytes: z.exactOptional(z.number().min(1)),
-    diskBytes: z.exactOptional(z.number().min(1)),
-    harnessLagMs: ms,
-  }),
+  limits: z.strictObject(planShape(limitKeys)),
   core: z.exactOptional(coreSchema),
   simulation: z.exactOptional(simulationSchema),
 });

@@ -5,28 +5,22 @@ import {
   getOrInsert,
   isJsonObject,
   type JsonObject,
+  limitKeys,
+  loadKeys,
+  phaseKeys,
   planNamePattern,
   type ScriptedOperation,
   type SimulationPlan,
 } from '../core/index.ts';
+import { gateSchema } from './gate-schema.ts';
+import { optionalSuiteShape, suiteShape } from './number-keys.ts';
 import type { Path } from './problems.ts';
-import {
-  driftPpm,
-  duration,
-  expectedPlanName,
-  expectSchema,
-  gateSchema,
-  jsonObject,
-  jsonValue,
-  knownSchema,
-  stepSchema,
-} from './shared-schema.ts';
+import { driftPpm, duration, expectedPlanName, expectSchema, jsonObject, jsonValue, knownSchema, stepSchema } from './shared-schema.ts';
 import type { FileKnobs, FileNemesis, SuiteFile } from './suite.ts';
 import { expectedSeeds, maxRepeat } from './values.ts';
 
 /** A limit against typing errors; no machine can run so many nodes. */
 export const maxNodeCount = 99;
-export const maxConcurrency = 1000;
 
 /** The shape of a suite file whose systems define these kinds of faults; other names are checked later. */
 export function suiteSchema(systemFaults: readonly string[] = []): z.ZodType<SuiteFile> {
@@ -92,50 +86,14 @@ const knobs = {
     )
     .describe('The operations that clients send'),
   consistency: z.enum(consistencyLevels).describe('The level that transactions are checked against; default: what the system promises'),
-  concurrency: z.int().min(1).max(maxConcurrency).describe('Client threads'),
-  rate: z
-    .number()
-    .min(0)
-    .describe('Operations per second of all clients together; 0: each client sends the next one as soon as it has an answer'),
-  attemptTimeout: duration('Time limit for one attempt of an operation'),
-  operationTimeout: duration('Time limit for an operation with all its attempts'),
-  timeLimit: duration('Planned duration of the load and the faults (the load phase); open goals can extend it'),
-  readyTimeout: duration('Time limit for the start of a node'),
-  core: duration('Time limit of the majority phase; there is none with 0 or with `actions`'),
-  convergence: duration('Time limit after the heal until all nodes have the same data'),
-  settle: duration('Time without load or faults before the final reads; default: that of the workload, or none'),
-  finalReads: duration('How long the reads of every key on every node may make no progress; failed reads are tried again until then'),
-  stopTimeout: duration('How long a node may take to stop gracefully before it is killed'),
+  ...suiteShape(loadKeys),
+  ...suiteShape(phaseKeys),
   nemesis: nemesisSchema([]),
   checkers: z.array(name).min(1).describe('Checkers, instead of those of the workload and the system'),
   traces: z
     .enum(['on', 'retain-on-failure'])
     .describe('With retain-on-failure, a run that passes removes its traces and events.log, its largest files; default: on'),
-  limits: z
-    .strictObject({
-      minOk: z.exactOptional(
-        z.int().min(1).describe('The load goes on for up to another minute, until this many operations have succeeded'),
-      ),
-      minOkDuringFaults: z.exactOptional(z.int().min(0).describe('The goal for the number of operations that succeed during faults')),
-      maxIdleFaults: z.exactOptional(z.number().min(0).max(1).describe('The share of the faults that may have no effect; default 0.5')),
-      maxUnreachedNodes: z.exactOptional(
-        z.int().min(0).describe('How many running nodes may get no request during most faults; default 0'),
-      ),
-      checkerBudget: z.exactOptional(
-        duration('Time for checking linearizability or transactions; the simulation turns it into a number of steps'),
-      ),
-      checkerMemoryMiB: z.exactOptional(
-        z.int().min(1).describe('Memory limit for these checks, and for some checkers of traces, such as raft-safety'),
-      ),
-      memoryMiB: z.exactOptional(
-        z.int().min(1).describe('The load ends early when Faultline uses this much memory; default: when the memory is nearly used up'),
-      ),
-      diskMiB: z.exactOptional(
-        z.int().min(1).describe('The load ends early when the run has recorded this much; default: when the disk is nearly full'),
-      ),
-      harnessLag: z.exactOptional(duration('A longer delay of the harness itself is shown in the report')),
-    })
-    .describe('Limits of a run'),
+  limits: z.strictObject(optionalSuiteShape(limitKeys)).describe('Limits of a run'),
 } satisfies { [K in keyof Required<FileKnobs>]: z.ZodType<Exclude<FileKnobs[K], undefined>> };
 
 type Knobs = typeof knobs;

@@ -5,15 +5,21 @@ import type {
   FaultStep,
   FindingClassField,
   GateLimits,
+  gateKeys,
   JsonObject,
   KnownFinding,
   LimitsPlan,
   LoadPlan,
+  limitKeys,
+  loadKeys,
   MatrixPlace,
   Ms,
   NodeId,
   PhasesPlan,
+  phaseKeys,
   ScenarioSelection,
+  SuiteKey,
+  SuiteKeys,
   SystemPlan,
   WorkloadPlan,
 } from '../core/index.ts';
@@ -185,14 +191,7 @@ export type FileExpectation = 'violation' | { readonly violation: string | reado
 /** `95%` or 0.95. */
 export type Share = number | string;
 
-export interface FileGate {
-  readonly availabilityDuringFaults?: Share;
-  /** Durations with a unit. */
-  readonly p99?: string;
-  readonly p99DuringFaults?: string;
-  readonly recovery?: string;
-  readonly downtime?: string;
-  readonly minOk?: number;
+export interface FileGate extends WrittenKeys<typeof gateKeys> {
   readonly figures?: NonNullable<GateLimits['figures']>;
   readonly coverage?: { readonly rules?: number; readonly faultsInForce?: Share; readonly sometimes?: 'all' | readonly string[] };
   readonly baseline?: string | FileBaseline;
@@ -210,7 +209,7 @@ export interface FileBaseline {
 }
 
 /** The keys that a matrix may vary. */
-export interface FileKnobs {
+export interface FileKnobs extends WrittenKeys<typeof loadKeys>, WrittenKeys<typeof phaseKeys> {
   readonly system?: string;
   readonly nodes?: number | readonly string[];
   readonly config?: JsonObject;
@@ -218,21 +217,10 @@ export interface FileKnobs {
   readonly bug?: string | readonly string[];
   readonly workload?: string | FileWorkload;
   readonly consistency?: ConsistencyLevel;
-  readonly concurrency?: number;
-  readonly rate?: number;
-  readonly attemptTimeout?: Duration;
-  readonly operationTimeout?: Duration;
-  readonly timeLimit?: Duration;
-  readonly readyTimeout?: Duration;
-  readonly core?: Duration;
-  readonly convergence?: Duration;
-  readonly settle?: Duration;
-  readonly finalReads?: Duration;
-  readonly stopTimeout?: Duration;
   readonly nemesis?: 'none' | FileNemesis;
   readonly traces?: 'on' | 'retain-on-failure';
   readonly checkers?: readonly string[];
-  readonly limits?: FileLimits;
+  readonly limits?: WrittenKeys<typeof limitKeys>;
 }
 
 export type Duration = number | string;
@@ -244,17 +232,10 @@ interface FileWorkload {
   readonly mix?: Readonly<Record<string, number>>;
 }
 
-export interface FileLimits {
-  readonly minOk?: number;
-  readonly minOkDuringFaults?: number;
-  readonly maxIdleFaults?: number;
-  readonly maxUnreachedNodes?: number;
-  readonly checkerBudget?: Duration;
-  readonly checkerMemoryMiB?: number;
-  readonly memoryMiB?: number;
-  readonly diskMiB?: number;
-  readonly harnessLag?: Duration;
-}
+/** The keys of one of the tables in `src/core/suite-keys.ts`, as a suite has them. */
+export type WrittenKeys<Keys extends SuiteKeys> = { readonly [Key in keyof Keys]?: WrittenValue<Keys[Key]> };
+
+export type WrittenValue<Key extends SuiteKey> = Key['holds'] extends 'share' | `duration${string}` ? number | string : number;
 
 /** Either `schedule`, a list of steps, or one or both of `scenarios` and `faults`, from which a schedule is drawn. */
 export interface FileNemesis {

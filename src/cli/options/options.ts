@@ -4,7 +4,7 @@
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ExploreStrategy } from '../../campaign/index.ts';
-import { type ConsistencyLevel, parseConsistency, type Shard, startedWorldNames, type WorldName } from '../../core/index.ts';
+import { type ConsistencyLevel, loadKeys, parseConsistency, type Shard, startedWorldNames, type WorldName } from '../../core/index.ts';
 import { addAlias, withDeprecatedValues } from './deprecated.ts';
 import { parseShard } from './shard.ts';
 
@@ -47,7 +47,6 @@ export interface SubjectFlags {
 export const strategies: readonly ExploreStrategy[] = ['random', 'swarm', 'pct', 'deep'];
 
 export const MAX_NODES = 25;
-const MAX_CONCURRENCY = 1000;
 const MAX_RATE = 100_000;
 const BAIL_MAX = 1_000_000;
 
@@ -76,7 +75,7 @@ export const subjectOptions: readonly Option[] = [
     'scenarios to run, each on a fresh cluster, separated by commas (faultline list scenarios), or all',
   ).argParser(joinRepeated),
   new Option('--nodes <n>', 'number of nodes').argParser(wholeNumber(1, MAX_NODES)),
-  new Option('--concurrency <n>', 'number of concurrent clients').argParser(wholeNumber(1, MAX_CONCURRENCY)),
+  new Option('--concurrency <n>', 'number of concurrent clients').argParser(wholeNumber(1, loadKeys.concurrency.max)),
   new Option('--rate <n>', 'operations per second of all clients; 0: no limit').argParser(wholeNumber(0, MAX_RATE)),
   new Option('--time-limit <time>', 'duration of load and faults, like 30s'),
   repeatable('--bug <name[@node]>', 'plant a bug in all nodes or in one (faultline bugs)'),

@@ -5,6 +5,7 @@ import {
   type Checker,
   type ConsistencyLevel,
   defaultConsistency,
+  defaultFields,
   defaultWorkloadOf,
   defined,
   didYouMean,
@@ -18,6 +19,8 @@ import {
   type LimitsPlan,
   type LoadPlan,
   liesIn,
+  limitKeys,
+  loadKeys,
   type Ms,
   maxNodesOf,
   type NodeId,
@@ -26,6 +29,7 @@ import {
   type PhasesPlan,
   type Plan,
   type Probe,
+  phaseKeys,
   planFormat,
   type ResolvedSystem,
   runsPrograms,
@@ -54,7 +58,7 @@ import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
 import { scenarioNamed } from './scenario-names.ts';
 import { fittedToScenarios } from './scenarios.ts';
-import { DEFAULT_READY_MS, plannedServices, readyTimeoutsOf, requireSameServices } from './services.ts';
+import { plannedServices, readyTimeoutsOf, requireSameServices } from './services.ts';
 import {
   builtInSystems,
   checkerNames,
@@ -73,26 +77,12 @@ export interface Expansion {
   readonly checkers: readonly Checker[];
 }
 
-const defaultLoad: LoadPlan = { concurrency: 10, ratePerSecond: 200, attemptTimeoutMs: 1000, operationTimeoutMs: 3000 };
-
-export const defaultPhases: PhasesPlan = {
-  readyTimeoutMs: DEFAULT_READY_MS,
-  safetyMs: 20_000,
-  coreMs: 0,
-  convergenceMs: 10_000,
-  finalReadsMs: 15_000,
-  stopMs: 5000,
-};
+const defaultLoad: LoadPlan = defaultFields(loadKeys);
+export const defaultPhases: PhasesPlan = defaultFields(phaseKeys);
+const defaultLimits: LimitsPlan = defaultFields(limitKeys);
 
 /** Docker's time between the stop signal and SIGKILL. */
 const CONTAINER_STOP_MS: Ms = 10_000;
-
-const defaultLimits: LimitsPlan = {
-  minOkDuringFaults: 50,
-  checkerBudgetMs: 30_000,
-  checkerMemoryBytes: 1024 * 1024 * 1024,
-  harnessLagMs: 250,
-};
 
 /** Identifies a system: one of Faultline's, or one from a module. */
 export type SystemRef = Pick<SystemPlan, 'name' | 'from'>;

@@ -4,6 +4,7 @@ import {
   badInput,
   type Ms,
   type PhasesPlan,
+  phaseKeys,
   type ResolvedService,
   type ResolvedSystem,
   type ServicePlan,
@@ -12,7 +13,7 @@ import {
 } from '../../core/index.ts';
 import { parseDuration, type SuiteEntry } from '../../suite/index.ts';
 
-export const DEFAULT_READY_MS: Ms = 20_000;
+const DEFAULT_READY_MS: Ms = phaseKeys.readyTimeout.otherwise;
 
 /** Undefined if a suite chooses the nodes: the plan then needs only those. */
 export function plannedServices({ services }: ResolvedSystem): ServicePlan[] | undefined {
