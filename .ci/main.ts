@@ -26,7 +26,7 @@ console.log(`Random tests use FUZZ_SEED=${seed}`);
 printSummary(await runStages());
 
 async function runStages(): Promise<StageResult[]> {
-  for (const script of ['lint', 'types']) {
+  for (const script of ['lint', 'types', 'unused']) {
     const { failed } = await execa('npm', ['run', script], { stdio: 'inherit', reject: false });
     if (failed) return [{ passed: 0, failed: 1, notes: [`npm run ${script} failed`] }];
   }

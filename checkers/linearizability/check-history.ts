@@ -74,7 +74,7 @@ export interface HistoryCheck {
 }
 
 /** A smallest history that is still invalid, which proves that the whole history is invalid. */
-export interface MinimalHistory {
+interface MinimalHistory {
   readonly key: string;
   /** Whether no known step makes it smaller; false if the budget ran out. */
   readonly complete: boolean;

@@ -30,7 +30,7 @@ import { smallestProofs } from './operation-view.ts';
 import { RecentCheck } from './recent-check.ts';
 
 /** Converts a time budget to configurations for simulated runs, whose results must not depend on time. */
-const CONFIGURATIONS_PER_MS = 1000;
+export const CONFIGURATIONS_PER_MS = 1000;
 /** Maximum number of keys that the result lists with their verdicts. */
 const LISTED_KEYS_MAX = 1000;
 /** A history of more events is checked in batches of this size. */

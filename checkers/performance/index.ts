@@ -38,8 +38,8 @@ export const performance: Checker = {
 };
 
 /** Maximum number of operations whose times are kept. */
-const MAX_SAMPLES = 2_000_000;
-const MAX_SECONDS = 86_400;
+export const MAX_SAMPLES = 2_000_000;
+export const MAX_SECONDS = 86_400;
 /** Maximum number of kinds of operations that are measured separately; further ones share the name `others`. */
 const MAX_KINDS = 100;
 
@@ -234,7 +234,7 @@ interface FaultWindow {
 }
 
 /** Maximum number of faults and of lags that are kept. */
-const MAX_SPANS = 10_000;
+export const MAX_SPANS = 10_000;
 
 type Outcome = 'ok' | 'fail' | 'info';
 

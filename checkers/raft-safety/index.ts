@@ -6,8 +6,6 @@ import { RaftSafetySession } from './session.ts';
 import { restartsOf } from './status-check.ts';
 import { readEvent, traceWords } from './trace.ts';
 
-export type { RuleName } from './rule-names.ts';
-
 const about: About = {
   property:
     "The nodes of a Raft cluster keep the five promises of the paper's Figure 3 (Election Safety, Leader Append-Only, Log Matching, Leader Completeness, State Machine Safety) and the rules that these depend on: votes and entries are durable before another node learns of them, a restart recovers them, commits follow the rules, terms and indexes never decrease, only committed entries are applied, no write takes effect twice, and no read is served without confirmation.",

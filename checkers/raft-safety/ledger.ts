@@ -43,7 +43,7 @@ interface RuleAccount {
 }
 
 /** The `data` of the result. */
-export interface RaftSafetyData {
+interface RaftSafetyData {
   /** `unknown`: the rule was never evaluated, or a part of the trace is missing. */
   readonly rules: Readonly<Record<RuleName, { readonly verdict: Verdict; readonly evaluated: number; readonly violations: number }>>;
   /** Describes gaps in the trace, one sentence each; at most 20 of `blindSpotCount`. */

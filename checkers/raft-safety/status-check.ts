@@ -40,7 +40,7 @@ export function restartsOf(plan: Plan): Restarts {
   const ofSystem = [...kinds, ...(aims?.scenarioFaults ?? [])].filter((name) => !isFaultlinesKind(name) && !randomFaults.has(name));
   const areCounted = ofSystem.every((name) => aims?.faultsWithPurpose?.includes(name) === true);
   const areDisksSound = !kinds.some((kind) => faultKindOf(kind)?.damagesDisk === true || faultKindOf(kind)?.isUnnoticeable === true);
-  const delaysWrites = (kind: string): boolean => ['power-cut', 'slow-disk', 'failed-fsync', 'full-disk'].includes(kind);
+  const delaysWrites = (kind: string): boolean => faultKindOf(kind)?.delaysWrites === true;
   return {
     areCounted,
     areDisksPrompt: areDisksSound && !kinds.some(delaysWrites),

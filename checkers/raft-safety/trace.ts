@@ -95,7 +95,7 @@ export type RaftTraceBody =
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 /** `term` and `hash` are those of the entry at `index`, the last one that the snapshot covers. */
-export interface BootSnapshot {
+interface BootSnapshot {
   readonly index: number;
   readonly term: number;
   readonly hash: string;

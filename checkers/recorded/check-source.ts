@@ -82,7 +82,7 @@ function refuseUnused({ name, uses, method }: HistoryChecker<unknown>, options: 
 }
 
 /** An error of a reader or a model with its place, as a FaultlineError. Other errors stay as they are. */
-export function asInputError(error: unknown, file: string | undefined): unknown {
+function asInputError(error: unknown, file: string | undefined): unknown {
   const place = file === undefined ? undefined : { file };
   if (error instanceof FileError) return badInput(error.code, error.message, place);
   if (!(error instanceof ParseError)) return error;

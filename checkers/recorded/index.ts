@@ -11,4 +11,4 @@ export {
   type ModelOption,
   RefusedEvent,
 } from './check-source.ts';
-export { type Checked, type Limits, type Session, type SessionResult, sessionChecker } from './sessions.ts';
+export { type Checked, type Limits, type Session, sessionChecker } from './sessions.ts';

@@ -1,8 +1,6 @@
 import type { About, Checker } from '../../src/core/index.ts';
 import { StatisticsSession } from './session.ts';
 
-export type { Outcomes } from './session.ts';
-
 const about: About = {
   property:
     'At least one operation succeeded. Operations are counted by outcome, for each kind of operation, in total and in each phase of the run.',

@@ -12,7 +12,7 @@ import {
 export type Outcomes = { ok: number; fail: number; info: number };
 
 /** The `data` of the result. An operation belongs to the phase in which it was invoked (`before` if no phase had begun). */
-export interface StatisticsData {
+interface StatisticsData {
   readonly total: Outcomes;
   /** By kind of operation. */
   readonly operations: Readonly<Record<string, Outcomes>>;

@@ -43,7 +43,7 @@ export const outcomes = ['open', 'ok', 'fail', 'info'] as const;
 export const OPEN = 0;
 export const OK = 1;
 export const FAIL = 2;
-export const INFO = 3;
+const INFO = 3;
 
 export class TransactionHistory {
   readonly model: TransactionModel;

@@ -10,9 +10,7 @@ export { bank, listAppend, rwRegister } from './checkers.ts';
 export { strongest as strongestLevels } from './levels.ts';
 export {
   type CheckedTransactions,
-  checkTransactionFile,
   checkTransactions,
-  type TransactionOptions,
   transactionChecker,
   transactionModels,
 } from './recorded.ts';

@@ -75,7 +75,7 @@ export class PathFinder {
 }
 
 /** After the first cycle, the search for shorter ones and for other kinds ends when it has looked at this many edges. */
-export const WITNESS_BUDGET = 300_000;
+const WITNESS_BUDGET = 300_000;
 
 /** Shortest closed paths through vertices that are on cycles: at least one if a vertex qualifies, and more while the budget lasts. */
 export function* sampleCycles(

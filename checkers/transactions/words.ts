@@ -76,6 +76,6 @@ export class Words {
 }
 
 /** Quotes are left out only where a text cannot be taken for anything else. */
-export function plain(value: Json): string {
+function plain(value: Json): string {
   return typeof value === 'string' && /^(?!(?:nil|null|true|false)$)[a-z][\w.-]{0,39}$/i.test(value) ? value : excerpt(value);
 }

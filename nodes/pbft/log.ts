@@ -2,7 +2,7 @@ import { type Env, type JsonObject, jsonRecords, type NodeId, type RecordCodec, 
 import type { Batch, Checkpoint, Message, NewView, Prepared, Proposal } from './messages.ts';
 import { newestStable } from './view-change.ts';
 
-export const LOG_FILE = 'log';
+const LOG_FILE = 'log';
 
 /** A replica's vote for a batch. `signature` is empty in a commit, which is never shown to others. */
 export interface Vote {

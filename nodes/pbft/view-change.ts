@@ -49,7 +49,7 @@ export function primaryOf({ nodes }: Pick<Electorate, 'nodes'>, view: number): N
 }
 
 /** The digest of a batch without requests, which fills a slot of which nothing was prepared. */
-export function emptyDigest({ signatures }: Pick<Electorate, 'signatures'>): string {
+function emptyDigest({ signatures }: Pick<Electorate, 'signatures'>): string {
   return signatures.digest('[]');
 }
 

@@ -3,7 +3,7 @@ import { type Command, readValue, writeCommand, writeValue } from '../../src/sta
 import { type Members, nobody, readMembers } from './members.ts';
 
 /** The chain hash of the empty log. */
-export const EMPTY_LOG_HASH = '0000000000000000';
+const EMPTY_LOG_HASH = '0000000000000000';
 
 export interface LogEntry {
   readonly term: number;

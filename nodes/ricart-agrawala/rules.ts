@@ -5,7 +5,7 @@
 import { type NodeId, type PlantedBug, withBug } from '../../src/runtime/index.ts';
 
 /** A node's wish to enter a lock. All requests have a total order: by their timestamps, then by the names of the nodes. */
-export interface Claim {
+interface Claim {
   readonly node: NodeId;
   /** The Lamport time of the request. */
   readonly timestamp: number;

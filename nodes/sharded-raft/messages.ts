@@ -7,7 +7,7 @@ export type Message = { readonly type: 'raft'; readonly group: string; readonly 
  * Between the leaders of two groups. `sender` wrote it; a node that does not lead forwards it once. `group` and `term` are those of the
  * replica that sends or forwards it, as in every message of the trace.
  */
-export type MoveMessage = (Chunk | ChunkReply) & { readonly sender: NodeId; readonly group: string; readonly term: number };
+type MoveMessage = (Chunk | ChunkReply) & { readonly sender: NodeId; readonly group: string; readonly term: number };
 
 /** Names a move: all ranges that pass from one group to another in one configuration. */
 export type Move = { readonly config: number; readonly source: string; readonly target: string };

@@ -1,5 +1,6 @@
 /** The pages of docs/reference, which are generated from the code. `npm run docs` writes them, and a test compares them. */
 
+import { boundsPage } from './bounds.ts';
 import { bugsPage } from './bugs.ts';
 import { checkersPage } from './checkers.ts';
 import { commandsPage } from './commands.ts';
@@ -13,6 +14,7 @@ import { workloadsPage } from './workloads.ts';
 export const referencePages: Readonly<Record<string, () => string>> = {
   'commands.md': commandsPage,
   'module.md': modulePage,
+  'bounds.md': boundsPage,
   'bugs.md': bugsPage,
   'checkers.md': checkersPage,
   'scenarios.md': scenariosPage,

@@ -12,7 +12,7 @@ import { type ApplicationProblem, warnOnce } from './source.ts';
 import { settingsLike } from './spellings.ts';
 import { namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
 
-const SERVICES_MAX = 20;
+export const SERVICES_MAX = 20;
 const serviceName = /^[A-Za-z][A-Za-z0-9-]{0,27}$/;
 const onlyForCommands = [
   'command',

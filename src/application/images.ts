@@ -13,7 +13,7 @@ import { stepsOf } from './steps.ts';
 import { literally, namesIn } from './templates.ts';
 
 /** A first start may initialize a database. */
-const READY_MS: Ms = 60_000;
+export const READY_MS: Ms = 60_000;
 const DOCKER_HEALTH_TIMEOUT_MS: Ms = 30_000;
 
 /** Fetches the images, one after the other. */

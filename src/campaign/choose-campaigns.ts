@@ -45,7 +45,7 @@ export interface ChosenCampaigns {
 }
 
 /** Shards without any result. */
-export interface MissingShards {
+interface MissingShards {
   readonly suite: string;
   readonly indexes: readonly number[];
   readonly count: number;

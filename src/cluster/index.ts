@@ -1,6 +1,5 @@
 /** The Cluster interface. Each of its implementations has a folder: real processes (`local`), a cluster that runs already (`attached`) and the simulation (`simulated`). */
 export type {
-  Clocks,
   CommandFaults,
   CommandProof,
   DiskEffect,
@@ -8,7 +7,6 @@ export type {
   Disks,
   FileWatches,
   HeldOperation,
-  NodeLoss,
   PowerCutLoss,
   Processes,
 } from './capabilities.ts';

@@ -51,7 +51,7 @@ interface Service {
 }
 
 /** The output of `docker-compose config`, or its complaint. The program sees only the variables in `options.env`. It runs in a folder without `-f`. */
-export function composeConfig(program: string, file: string, options: ComposeOptions, ...args: string[]): string | Error {
+function composeConfig(program: string, file: string, options: ComposeOptions, ...args: string[]): string | Error {
   const profiles = (options.profiles ?? []).flatMap((profile) => ['--profile', profile]);
   const isFolder = statSync(file).isDirectory();
   const settings = { env: options.env ?? {}, encoding: 'utf8', timeout: 60_000, maxBuffer: 2 ** 26 } as const;

@@ -15,7 +15,7 @@ export const fileCalls = [
   'fsync',
   'fdatasync',
 ] as const;
-export type FileCall = (typeof fileCalls)[number];
+type FileCall = (typeof fileCalls)[number];
 
 /** Paths are relative to the data folder, which itself is `.`. */
 export type FileOperation = {

@@ -76,7 +76,7 @@ export interface Host {
   readonly statistics: HostStatistics;
 }
 
-export interface HostStatistics {
+interface HostStatistics {
   readonly messagesIn: number;
   readonly messagesOut: number;
   /** Messages that arrived before the node was ready. */

@@ -32,7 +32,6 @@ export {
   type LastingDiskRule,
   type LeaderRequest,
   type LinkEnd,
-  type LinkGoal,
   onNodes,
   type ServiceFault,
   type StopAction,

@@ -280,7 +280,7 @@ export interface LoadPlan extends FieldsOfKeys<typeof loadKeys> {
   readonly script?: readonly ScriptedOperation[];
 }
 
-export interface ClientRolesPlan {
+interface ClientRolesPlan {
   /** A reader whose node refuses asks it again after this time. */
   readonly readRetryMs: Ms;
   /** The timeout of a write that waits out a partition. */

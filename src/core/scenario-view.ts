@@ -192,7 +192,7 @@ export interface RecordedFault extends FaultStart {
 }
 
 /** The same seed and key give the same draw, whatever else the run has drawn. */
-export interface SeededRandom {
+interface SeededRandom {
   /** Both ends are included. */
   integer(from: number, to: number, ...key: readonly KeyPart[]): number;
   item<Item>(items: readonly Item[], ...key: readonly KeyPart[]): Item;

@@ -22,7 +22,7 @@ export interface TestCommand {
   readonly lastLines?: Readonly<Partial<Record<Outcome, string>>>;
 }
 
-export interface TestOption {
+interface TestOption {
   /** Absent: `--help` does not list the option. */
   readonly description?: string;
   readonly default?: string;

@@ -4,5 +4,5 @@
  */
 export { repeatFinding } from './kept-finding.ts';
 export { diskOf } from './program.ts';
-export { type CrashProgress, type SearchOptions, searchCrashes } from './search.ts';
+export { type SearchOptions, searchCrashes } from './search.ts';
 export { Interrupted } from './trials.ts';

@@ -70,7 +70,7 @@ export interface SearchOptions {
   readonly found: (finding: CrashFinding) => void;
 }
 
-export type CrashProgress = CrashResult & { readonly leftMs: Ms };
+type CrashProgress = CrashResult & { readonly leftMs: Ms };
 
 interface Task {
   readonly point: number;

@@ -14,7 +14,7 @@ import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { operations } from './kinds/operations.ts';
 import type { Call } from './kinds/parse-linearizability.ts';
 
-export interface TimedCall extends Span {
+interface TimedCall extends Span {
   /** Absent if a driver chose the node. */
   readonly node: NodeId | undefined;
 }

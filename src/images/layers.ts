@@ -11,9 +11,9 @@ import { badImage, checkLimit } from './references.ts';
 
 /** Of all layers together, uncompressed. */
 export const IMAGE_BYTES_MAX: number = 32 * 2 ** 30;
-export const ENTRY_COUNT_MAX = 1_000_000;
+const ENTRY_COUNT_MAX = 1_000_000;
 /** Half of Linux's limit, which leaves room for the path of the cache. */
-export const PATH_BYTES_MAX = 2048;
+const PATH_BYTES_MAX = 2048;
 /** As in Linux. */
 const LINK_COUNT_MAX = 40;
 const CHUNK = { highWaterMark: 256 * 1024 };

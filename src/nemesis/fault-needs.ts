@@ -268,8 +268,9 @@ function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | un
   if (ofProxies !== undefined) return ofProxies;
   if (rule.kind === 'reset') return unmetByReset(rule, support);
   if (rule.kind === 'drop' && rule.packets === true) return unmetByPackets(step, rule.match !== undefined, support);
-  if (rule.kind === 'blackhole') return unmetByBlackhole(step, support);
-  if (rule.kind === 'fragment') return unmetByFragment(support);
+  const described = faultKindOf(step.kind);
+  if (described?.silencesConnections === true) return unmetBySilence(step, support);
+  if (described?.needsStream === true) return unmetByStream(step.kind, support);
   if (support.clientMessages && rule.kind !== 'duplicate') return undefined;
   const from = whoseEnd(step.from);
   const to = whoseEnd(step.to);
@@ -315,18 +316,21 @@ function unmetByProxies(
     : { path: ['kind'], expected: 'a fault that is possible on this cluster', got: `"${rule.kind}" between nodes`, why };
 }
 
-function unmetByBlackhole({ from, to }: { from: LinkEnd; to: LinkEnd }, { packets }: FaultSupport): UnmetNeed | undefined {
-  const unmet = (expected: string, why: string): UnmetNeed => ({ path: ['kind'], expected, got: '"blackhole"', why });
+function unmetBySilence(
+  { kind, from, to }: { kind: string; from: LinkEnd; to: LinkEnd },
+  { packets }: FaultSupport,
+): UnmetNeed | undefined {
+  const unmet = (expected: string, why: string): UnmetNeed => ({ path: ['kind'], expected, got: `"${kind}"`, why });
   const ofWorld =
     'it drops packets, so that TCP keepalive works, and only sockets of real processes in `--world namespaces` can lose packets';
   if (!packets) return unmet('a fault that is possible in this world', ofWorld);
   return whoseEnd(from).clients || whoseEnd(to).clients ? unmet('links between nodes', 'the packets of clients pass no router') : undefined;
 }
 
-function unmetByFragment({ system, messages }: FaultSupport): UnmetNeed | undefined {
+function unmetByStream(kind: string, { system, messages }: FaultSupport): UnmetNeed | undefined {
   if (!messages) return undefined;
   const why = `the nodes of "${system}" exchange whole messages, and only a stream can be split`;
-  return { path: ['kind'], expected: 'a fault of messages or links', got: '"fragment"', why };
+  return { path: ['kind'], expected: 'a fault of messages or links', got: `"${kind}"`, why };
 }
 
 function unmetByReset({ loses, skip, count, keeps }: ResetRule, { system, connections }: FaultSupport): UnmetNeed | undefined {

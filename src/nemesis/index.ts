@@ -27,8 +27,6 @@ export { spareNodes } from './scenario-view.ts';
 export {
   drawCore,
   drawFromTable,
-  drawnSchedules,
-  instantMs,
   isAddedTask,
   type KeptFaults,
   latestStartOf,

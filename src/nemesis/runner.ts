@@ -32,7 +32,7 @@ import { createScenarioView, serviceNamed } from './scenario-view.ts';
 import { hasGroup, hasTurn, selectedScenarios } from './selection.ts';
 
 /** Each fault costs time in proportion to those before it. */
-const SCENARIO_FAULTS_MAX = 10_000;
+export const SCENARIO_FAULTS_MAX = 10_000;
 /** The time limit leaves the other faults for open goals. */
 const SHARE_WITHIN_TIME_LIMIT = 0.8;
 /** A system serves if it has answered a write since the last fault, and within this time. */

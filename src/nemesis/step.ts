@@ -68,7 +68,7 @@ export interface StepContext extends ResolveContext {
 export type StepState = 'waiting' | 'resolving' | 'beginning' | 'active' | 'ending' | 'done';
 
 /** How long a role may take to be resolved, unless the step has its own limit. */
-const defaultResolveWithinMs = 5000;
+export const defaultResolveWithinMs = 5000;
 
 /** One step of a schedule, from its trigger to its report. */
 export class Step {

@@ -20,7 +20,7 @@ export interface Framing {
   describe?(bytes: Buffer): Pick<Frame, 'type' | 'fields'> | undefined;
 }
 
-export type FramingName = 'length-prefixed' | 'http1' | 'stream';
+type FramingName = 'length-prefixed' | 'http1' | 'stream';
 
 interface Splitters {
   /** From the side that dialled to the other side. */
@@ -45,7 +45,7 @@ export interface Message {
 export const UNDESCRIBED = 'undescribed';
 
 /** Maximum of unanswered requests on one connection; with more, the connection is passed on in pieces. */
-const MAX_PIPELINED_REQUESTS = 1024;
+export const MAX_PIPELINED_REQUESTS = 1024;
 /** Maximum length of a chunk's size line, including extensions. */
 const MAX_CHUNK_LINE_BYTES = 1024;
 
@@ -153,7 +153,7 @@ function describeHttp1(bytes: Buffer): Pick<Frame, 'type' | 'fields'> | undefine
 }
 
 /** Maximum length of start line and headers together; a stream with a longer head is not treated as HTTP. */
-const MAX_HEAD_BYTES: number = 64 * 1024;
+export const MAX_HEAD_BYTES: number = 64 * 1024;
 /** Maximum length of a whole message; a longer one is passed on in pieces. */
 export const MAX_HTTP_MESSAGE_BYTES: number = 16 * 1024 * 1024;
 

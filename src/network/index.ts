@@ -18,11 +18,9 @@ export {
   cutsLink,
   type Delivery,
   FRAGMENT_GAP_MS,
-  type Held,
   type LinkDecision,
   type MessageOptions,
   matches,
-  packetShareOf,
   ruleApplies,
 } from './link-decision.ts';
 export type { Blackhole, ProxySocket } from './link-table.ts';

@@ -244,7 +244,7 @@ export interface Delivery {
 export const FRAGMENT_GAP_MS: Ms = 4;
 
 /** Held until each of these faults has ended or, if it throttles the link, has transmitted the message. */
-export interface Held {
+interface Held {
   readonly kind: 'held';
   readonly by: readonly string[];
 }

@@ -37,7 +37,7 @@ export interface FaultProxy {
   close(done: Done): void;
 }
 
-export interface ProxyStatistics {
+interface ProxyStatistics {
   readonly openConnections: number;
   readonly acceptedConnections: number;
   readonly refusedConnections: number;

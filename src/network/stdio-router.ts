@@ -30,7 +30,7 @@ import { StdioTraffic } from './stdio-traffic.ts';
 const MIB = 1024 * 1024;
 export const LINE_CHARS_MAX: number = 16 * MIB;
 /** Limits of the messages that are on their way, or that running nodes have not read yet. More are a storm. */
-export const WAITING_MESSAGES_MAX = 200_000;
+const WAITING_MESSAGES_MAX = 200_000;
 export const WAITING_CHARS_MAX: number = 128 * MIB;
 /** The same limit for one node. A node that is paused or starting loses the messages beyond half of it. */
 export const UNREAD_CHARS_MAX: number = 32 * MIB;

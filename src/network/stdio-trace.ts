@@ -14,7 +14,7 @@ import {
 export const TRACE_MARKER = 'FAULTLINE_TRACE';
 /** Tracing a message costs several times as much as carrying it. After a burst, tracing pauses while the nodes send more than this. */
 export const TRACED_PER_SECOND = 5000;
-const TRACED_BURST = 30_000;
+export const TRACED_BURST = 30_000;
 /** Of a longer message, lists, objects and long strings are left out. */
 const WHOLE_CHARS_MAX = 400;
 

@@ -54,7 +54,6 @@ export {
   countRuns,
   crashKindNames,
   describeCampaign,
-  describeDuration,
   describeEffectiveFaults,
   describeGate,
   describeLimit,

@@ -42,7 +42,7 @@ export interface Env<Message> {
 /** Identifies a client's request. A node never reuses a number, even after a restart, so a late response cannot reach another request. */
 export type RequestId = number;
 
-export type DiskDone = (error?: Error) => void;
+type DiskDone = (error?: Error) => void;
 
 /**
  * Append-only files and atomic replacement: no truncate, no overwrite. A callback gets an error if its call failed, but a failed `sync` or
@@ -98,7 +98,7 @@ export interface MessageCodec<Message> {
   describe(message: Message): FrameDescription | undefined;
 }
 
-export type { Host, HostStatistics, Signatures, StoragePort, WorldPorts } from '../core/index.ts';
+export type { Host, Signatures, StoragePort, WorldPorts } from '../core/index.ts';
 
 /** The command-line flags with which the harness starts a node. `nodeFlags` defines them; they are the same for every protocol. */
 export function nodeArguments({ node, boot, seed, dataFolder, notesFolder, traceFile, peers, config }: NodeLaunch): string[] {

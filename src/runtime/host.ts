@@ -10,7 +10,7 @@ import { StepQueue } from './step-queue.ts';
 /** Exit code of a node that ended itself after an error (EX_SOFTWARE). */
 export const FATAL_EXIT_CODE = 70;
 /** Longest delay that the timers of real processes and of the simulation support. */
-export const MAX_TIMER_MS = 2_147_483_647;
+const MAX_TIMER_MS = 2_147_483_647;
 
 export interface HostOptions<Message> {
   readonly node: NodeId;

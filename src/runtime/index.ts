@@ -3,7 +3,7 @@
  * reaches clock, storage and network through ports: sockets and files in `process/`, virtual ones in the simulation.
  */
 
-export type { FrameDescription, Json, JsonObject, Request, Response, TraceEvent } from '../core/index.ts';
+export type { Json, JsonObject, Request, Response } from '../core/index.ts';
 export { firstIndex, isJsonObject, majorityOf, orUndefined, parseJson, sameJson } from '../core/index.ts';
 export { always, sometimes } from './assertions.ts';
 export { ByteReader, ByteWriter, chainHash, crc32, hash64, type MemberHash, SetHash } from './bytes.ts';
@@ -12,14 +12,12 @@ export type {
   Env,
   EnvTimer,
   Host,
-  HostStatistics,
   MessageCodec,
   NodeId,
   ProtocolNode,
   RequestId,
   Signatures,
   StoragePort,
-  WorldPorts,
 } from './env.ts';
 export { nodeAccess, nodeArguments } from './env.ts';
 export { describeStamped, encodeFrame, FRAME_HEADER_BYTES, FrameDecoder, MAX_FRAME_BYTES, readStamped, stampMessage } from './frames.ts';

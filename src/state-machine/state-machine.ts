@@ -30,7 +30,7 @@ export type WriteResult =
   | { readonly ok: false; readonly error: string; readonly seen?: Json };
 
 /** Maximum number of client sessions remembered for exactly-once writes. Further sessions get `too-many-sessions`. */
-const MAX_SESSIONS = 100_000;
+export const MAX_SESSIONS = 100_000;
 /** A result has values inside: at most those that a transaction has read, in a list. */
 const MAX_RESULT_DEPTH: number = MAX_VALUE_DEPTH + 2;
 

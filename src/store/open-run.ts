@@ -22,7 +22,7 @@ import { runFiles } from './files.ts';
 /** Validates the text of a `plan.json`; `file` is for error messages. */
 export type PlanParser = (text: string, file: string) => Plan;
 
-export interface LogFile {
+interface LogFile {
   readonly node: NodeId;
   /** Absolute path. */
   readonly path: string;
@@ -281,7 +281,7 @@ function malformed(file: string, line: number, expected: string): Error {
 
 /** The text of a larger chunk would be a large object, which V8 frees later than a small one. */
 const CHUNK_BYTES = 64 * 1024;
-const LINE_BYTES_MAX = 64 * 1024 * 1024;
+export const LINE_BYTES_MAX: number = 64 * 1024 * 1024;
 
 interface FileLine {
   /** Line number, from 1. */

@@ -8,9 +8,9 @@ import { isModulePath } from './system-module.ts';
 import { countSeeds, maxSeedCount, readSeedRanges } from './values.ts';
 
 /** Of a whole suite, with every combination of its matrices. */
-const ALL_ENTRIES_MAX = 10_000;
-const ALL_SEEDS_MAX = 10_000_000;
-const COMBINATIONS_MAX = 1000;
+export const ALL_ENTRIES_MAX = 10_000;
+export const ALL_SEEDS_MAX = 10_000_000;
+export const COMBINATIONS_MAX = 1000;
 
 /** The keys at the top of a suite that also apply to its stored plans. */
 const keysForPlans: readonly string[] = ['gate', 'known'];

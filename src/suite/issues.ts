@@ -16,7 +16,7 @@ export function problemsOf(issues: readonly Issue[], value: unknown, jsonSchema:
 }
 
 /** The value at a path; undefined if the path does not exist. */
-export function valueAt(value: unknown, path: Path): unknown {
+function valueAt(value: unknown, path: Path): unknown {
   return path.reduce<unknown>((within, step) => {
     if (Array.isArray(within)) return within[Number(step)];
     return isJsonObject(within) && Object.hasOwn(within, String(step)) ? within[String(step)] : undefined;

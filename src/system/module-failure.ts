@@ -74,7 +74,7 @@ export function mistakeIn(from: string, result: AttemptResult): FaultlineError |
  * counts as a violation of the system. `hint`: a sentence about the probable cause. An error that is already a module failure is returned
  * unchanged.
  */
-export function moduleFailure(from: string, name: string, error: unknown, hint?: string): FaultlineError {
+function moduleFailure(from: string, name: string, error: unknown, hint?: string): FaultlineError {
   if (error instanceof FunctionFailure) return moduleFailure(from, error.function, error.thrown, hint);
   if (error instanceof FaultlineError && keptCodes.includes(error.code)) return error;
   const what = error instanceof Unexpected ? `${name} returned an invalid value: ${error.message}` : `${name} threw: ${whereOf(error)}`;

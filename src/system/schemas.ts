@@ -17,7 +17,7 @@ export type Schema = z.ZodMiniType;
 type Fields = Readonly<Record<string, Schema>>;
 
 /** Names are used in reports, lists and file names of other tools. */
-export const namePattern: RegExp = /^[A-Za-z][A-Za-z0-9._-]{0,39}$/;
+const namePattern: RegExp = /^[A-Za-z][A-Za-z0-9._-]{0,39}$/;
 
 /** Each problem begins with the path of the wrong field. */
 export function problemsIn(schema: Schema, value: unknown): string[] {

@@ -118,7 +118,7 @@ export interface Reduction {
   forgetAll?(calls: readonly RecordedCall[], ids: readonly unknown[], init: unknown): readonly (RecordedCall | undefined)[] | undefined;
 }
 
-export interface DeprecatedModelFields {
+interface DeprecatedModelFields {
   /** @deprecated Use `reduction`. */
   readonly forgetting?: Reduction;
 }

@@ -1,6 +1,7 @@
 /** The schedule of `--nemesis`: as in Maelstrom, one fault at a time, and as much time without faults as with them. */
 import {
   badInput,
+  builtInKindOf,
   drawnFaultsMax,
   drawOrder,
   drawUnit,
@@ -96,7 +97,7 @@ function randomFaultNamed(text: string, { nodes, warn }: NemesisRequest): Random
 }
 
 function ofType(spec: FaultSpec, type: string, text: string): FaultSpec {
-  if ('from' in spec && spec.kind !== 'reset' && spec.kind !== 'fragment' && spec.kind !== 'blackhole') return { ...spec, match: { type } };
+  if (builtInKindOf(spec)?.fields['match'] !== undefined) return { ...spec, match: { type } } as FaultSpec;
   throw badInput(
     'unknown-fault',
     `--nemesis: expected a type of messages only after drop, duplicate, reorder, delay or hold; got "${text}"`,

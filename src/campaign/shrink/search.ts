@@ -29,7 +29,7 @@ export interface SearchOptions {
   readonly progress?: (state: SearchState) => void;
 }
 
-export interface SearchState {
+interface SearchState {
   readonly trials: number;
   readonly elapsedMs: Ms;
   /** The smallest failing plan so far, and its trial. */

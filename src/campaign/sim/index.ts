@@ -3,6 +3,6 @@
  * and moves plans between the simulation and real processes.
  */
 export { type SimPreset, simPreset } from './preset.ts';
-export { type LeftBehind, movePlan, type RecordedRun, type Replay, replayRun } from './replay.ts';
+export { type LeftBehind, movePlan, type RecordedRun, replayRun } from './replay.ts';
 export { earliestFinding, type SimJob } from './seed-runner.ts';
 export { type FoundBug, type SearchOptions, type SearchResult, searchSeeds, type Trial } from './seed-search.ts';

@@ -9,7 +9,7 @@ import { openThreadPool, type SeedPool, type SeedPoolOptions } from '../workers/
 import { SeedRunner, type SimJob } from './seed-runner.ts';
 
 /** At most this many failing runs keep a folder. For the others, only the command that repeats them is shown. */
-const KEPT_RUNS_MAX = 25;
+export const KEPT_RUNS_MAX = 25;
 /** So many different results of the checkers are stored only once. */
 const SHARED_MAX = 1000;
 /** While a slow seed holds up the counting, each worker can run this many later ones. */

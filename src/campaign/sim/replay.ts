@@ -45,7 +45,7 @@ export interface ReplayOptions {
 }
 
 /** `itself`: nothing was stored, so the plan was run twice. */
-export type ComparedBy = 'events' | 'digest' | 'outcome' | 'itself';
+type ComparedBy = 'events' | 'digest' | 'outcome' | 'itself';
 
 export interface Replay {
   readonly same: boolean;

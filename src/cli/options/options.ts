@@ -47,7 +47,7 @@ export interface SubjectFlags {
 export const strategies: readonly ExploreStrategy[] = ['random', 'swarm', 'pct', 'deep'];
 
 export const MAX_NODES = 25;
-const MAX_RATE = 100_000;
+export const MAX_RATE = 100_000;
 const BAIL_MAX = 1_000_000;
 
 export const knownOption: Option = repeatable(
@@ -199,7 +199,7 @@ export interface BugSearchFlags extends BugFlags {
 /** The seeds of `sim` if neither the options nor the suite contain any. */
 export const DEFAULT_SEEDS = '1..100';
 
-const JOBS_MAX = 256;
+export const JOBS_MAX = 256;
 
 /** `auto`: as many runs as the machine has room for. `max`: one for each core. */
 export type Jobs = number | 'max' | 'auto';

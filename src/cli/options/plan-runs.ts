@@ -84,9 +84,9 @@ export interface PlannedCampaign
 /** Random seeds are short, so that they are easy to type. */
 export const DRAWN_SEED_MAX = 1_000_000;
 /** `run`, and a shard of `sim`, keep the result of each run in memory until their end. */
-const RUNS_MAX = 50_000;
+export const RUNS_MAX = 50_000;
 /** `run` lists the runs of all shards before it selects its own. */
-const LISTED_RUNS_MAX = 5_000_000;
+export const LISTED_RUNS_MAX = 5_000_000;
 /** The plans of more runs take seconds, so they are announced. */
 const QUIET_RUNS_MAX = 2000;
 

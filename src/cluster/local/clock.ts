@@ -5,7 +5,7 @@ import { type Clock, type Ms, roundMs, type Timer } from '../../core/index.ts';
  * The event loop polls its sockets this often before a due timer fires, so that a time-out never overtakes an answer that has arrived.
  * In the first poll the proxy reads the bytes of the node, in the second the client reads those of the proxy.
  */
-export const POLL_PASS_COUNT = 2;
+const POLL_PASS_COUNT = 2;
 /** The longest delay of setTimeout. Longer timers use it several times. */
 const SET_TIMEOUT_MAX_MS = 2 ** 31 - 1;
 /** How often a clock notes that this process still runs. */

@@ -15,7 +15,7 @@ import { describeFailure, runShellCommand, type ShellCommand } from './shell-com
 
 /** While a command waits to be undone, the controller sends a heartbeat this often. It counts as frozen after so many silent periods. */
 export const BEAT_MS: Ms = 1000;
-export const SILENT_BEATS_MAX = 5;
+const SILENT_BEATS_MAX = 5;
 /** The guard of a killed run may still be undoing its faults. */
 const LOCK_WAIT_MS: Ms = 3000;
 const LOCK_POLL_MS: Ms = 100;

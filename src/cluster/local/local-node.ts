@@ -34,7 +34,7 @@ import type { Refusals } from './proxies.ts';
 import { awaitReady, createRefusals, readyBound } from './readiness.ts';
 
 /** A killed process ends within this time, unless it hangs in the kernel. */
-export const KILL_MAX_MS: Ms = 10_000;
+const KILL_MAX_MS: Ms = 10_000;
 /** PID 1 ignores each signal that it does not handle. When the run is over, waiting for it any longer would show nothing. */
 const PID_1_LAST_GRACE_MS: Ms = 500;
 

@@ -25,7 +25,7 @@ import { type NodeProcess, type ProcessExit, type SpawnOptions, spawnProcess } f
 import { readyBound, statusOf } from './readiness.ts';
 
 /** The function of a fault may have to wait for nodes that other faults hold down, so it gets this multiple of `readyTimeoutMs`. */
-const CONTROL_TIMEOUT_FACTOR = 6;
+export const CONTROL_TIMEOUT_FACTOR = 6;
 
 const UP_POLL_MS: Ms = 10;
 /** More output of a command is only in the log. */

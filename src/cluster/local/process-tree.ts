@@ -142,7 +142,7 @@ export function withLimitMark({ file, args }: ProgramCommand, mark: string): Pro
   return canSetLimit ? { file: 'prlimit', args: [option, '--', file, ...args] } : { file, args };
 }
 
-export const STOP_POLL_MS: Ms = 1;
+const STOP_POLL_MS: Ms = 1;
 /** A thread may wait in the kernel (state D) for a disk this long. After that, the stop has failed. */
 const STOP_PROOF_MAX_MS: Ms = 10_000;
 const UNBLOCK_MS: Ms = 250;

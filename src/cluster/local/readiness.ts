@@ -37,7 +37,7 @@ const READY_POLL_MS: Ms = 5;
 /** Pause between two probes. It is longer than `READY_POLL_MS`, because the node must accept a connection for each probe. */
 const ASK_AGAIN_MS: Ms = 20;
 /** The ready line must come within this much output. Other output before it is ignored. */
-const READY_OUTPUT_BYTES_MAX: number = 16 * 1024 * 1024;
+export const READY_OUTPUT_BYTES_MAX: number = 16 * 1024 * 1024;
 
 const LOOPBACK = '127.0.0.1';
 
@@ -216,8 +216,8 @@ function notReady({ node, host, process, ready, refusals, deadline }: ReadyWait,
 }
 
 /** Requests have a time limit, because a paused node never answers. Commands get more time: on a busy machine they start in seconds. */
-const REQUEST_TIMEOUT_MS: Ms = 2_000;
-const PROGRAM_TIMEOUT_MS: Ms = 10_000;
+export const REQUEST_TIMEOUT_MS: Ms = 2_000;
+export const PROGRAM_TIMEOUT_MS: Ms = 10_000;
 /** A longer answer is an error. */
 const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 /** How much of a failed command's output a reason shows. */

@@ -47,7 +47,7 @@ export async function prepareTestGround(): Promise<TestGround> {
   };
 }
 
-export function toySystem(nodeProgram: string): System {
+function toySystem(nodeProgram: string): System {
   return {
     name: 'toy',
     description: 'answers and obeys',

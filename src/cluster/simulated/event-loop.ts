@@ -85,7 +85,7 @@ class EventHeap {
 /** More events with the same time count as an endless loop: the error is `virtual-time-stands-still`. */
 export const MAX_EVENTS_AT_ONE_INSTANT = 200_000;
 /** More events than this in an hour, or that wait at one time, mean that nodes cause ever more of them: the error is `too-many-events`. */
-const MAX_EVENTS_PER_HOUR = 50_000_000;
+export const MAX_EVENTS_PER_HOUR = 50_000_000;
 const HOUR_US = 3_600_000_000;
 export const MAX_WAITING_EVENTS = 1_000_000;
 /** Events that are at least this far in the future go to the heap `#far`. */

@@ -21,6 +21,7 @@ export const fragment: FaultDescription<LinkFault<'fragment'>> = {
   goals: [strikesService('split messages', 'has split messages')],
   fields: links,
   yieldsToSystem: true,
+  needsStream: true,
   drawn: {
     fragment: {
       ...soft('delivers chunks of bytes between nodes in two parts', () => ({ kind: 'fragment', from: 'nodes', to: 'nodes' })),
@@ -37,6 +38,9 @@ export const blackhole: FaultDescription<LinkFault<'blackhole'>> = {
   goals: [strikesService('blackholes', 'has silent connections'), { of: 'recovery' }],
   fields: links,
   yieldsToSystem: true,
+  stallsConnections: true,
+  silencesConnections: true,
+  picksConnections: true,
   drawn: {
     blackhole: {
       ...soft('silences the open connections of one node for good; only in the world namespaces', () => ({

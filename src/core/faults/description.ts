@@ -43,7 +43,8 @@ export interface NodeFault<Kind extends string> {
 
 /**
  * Everything that is specific to one kind of fault. The schemas of suites and plans, the nemesis, the report, the explorer and the docs
- * read this description, so a new kind needs only a file here and its line in `kinds.ts`.
+ * read this description, so a new kind needs only a file here and its line in `kinds.ts`, unless it does something to links or disks that
+ * no world can do yet. Other code asks for these fields, and compares the name only where it uses or explains that one kind.
  */
 export interface FaultDescription<Spec extends { readonly kind: string }> {
   readonly family: FaultFamily;
@@ -72,6 +73,20 @@ export interface FaultDescription<Spec extends { readonly kind: string }> {
   readonly isInstant?: true;
   /** Its target nodes may be unable to reach the others during the fault, so a leader among them may have to be replaced. */
   readonly isolates?: true;
+  /** Calls over its links may wait until it ends, without an error. */
+  readonly stallsConnections?: true;
+  /** The kernel drops the packets of the open connections, also after the fault's end. */
+  readonly silencesConnections?: true;
+  /** It affects single connections, which must therefore pass the proxies. */
+  readonly picksConnections?: true;
+  /** It works on the bytes of a stream, and not between nodes that exchange whole messages. */
+  readonly needsStream?: true;
+  /** Calls to the disk return errors, and a correct node may stop. */
+  readonly failsDiskCalls?: true;
+  /** What a node writes may become durable late, or never. */
+  readonly delaysWrites?: true;
+  /** It may leave files that the node cannot read, so the finding of a failed start names it. */
+  readonly mayLeaveBadFiles?: true;
   /** The damage to a disk is permanent, so only a minority of the nodes may ever be affected. */
   readonly damagesDisk?: true;
   /** A node cannot notice it, and may forget what it has acknowledged. No system promises to survive that. */
@@ -103,7 +118,7 @@ export type FaultGoal =
   | LinkGoal;
 
 /** Each link that is in use is broken in one way. */
-export interface LinkGoal {
+interface LinkGoal {
   readonly of: 'link';
   readonly test: string;
   readonly event: string;
@@ -118,7 +133,7 @@ export function strikesService(test: string, event: string): FaultGoal {
 }
 
 /** What a fault does to nodes. The nemesis begins, ends and proves all faults with the same action in the same way. */
-export type FaultAction<Spec> =
+type FaultAction<Spec> =
   | StopAction
   | { readonly on: 'clocks'; rule(spec: Spec): ClockRule }
   | { readonly on: 'disks'; rule(spec: Spec): LastingDiskRule }
@@ -200,7 +215,7 @@ export interface LeaderRequest {
  * Restarts the node in an orderly way with these settings in addition to those of the run, and again without them when the fault ends. If a
  * setting selects the program, this tests nodes of another version beside the others, and their upgrade.
  */
-export interface OtherSettings {
+interface OtherSettings {
   readonly restartWith: JsonObject;
 }
 
@@ -230,7 +245,7 @@ export interface FaultFamily {
 }
 
 /** For faults, `proof` also says how it is known that they were in force. */
-export interface FaultAbout extends About {
+interface FaultAbout extends About {
   readonly proof: string;
 }
 
@@ -258,7 +273,7 @@ export interface FaultField {
 }
 
 /** A description for each field of the type, optional if the field is optional. */
-export type FaultFields<Spec> = {
+type FaultFields<Spec> = {
   readonly [Name in Exclude<keyof Spec, 'kind'> as Spec[Name] extends undefined ? never : Name]-?: FaultField &
     (Record<never, never> extends Pick<Spec, Name> ? { readonly optional: true } : { readonly optional?: never });
 };

@@ -54,6 +54,7 @@ export const slowDisk: FaultDescription<SlowDisk> = {
   fields: { ...onNodes, latencyMs: { holds: 'duration', about: 'A delayed call takes up to this much longer' } },
   acts: { on: 'disks', rule: ({ latencyMs }) => ({ kind: 'slow', latencyMs }) },
   needsTracer: true,
+  delaysWrites: true,
   drawn: {
     'slow-disk': soft(
       'makes the disk of one node slow',
@@ -76,6 +77,9 @@ export const failedFsync: FaultDescription<NodeFault<'failed-fsync'>> = {
   acts: { on: 'disks', rule: () => ({ kind: 'fail', error: 'EIO' }) },
   needsTracer: true,
   isolates: true,
+  failsDiskCalls: true,
+  delaysWrites: true,
+  mayLeaveBadFiles: true,
   drawn: {
     'failed-fsync': hard('makes one fsync of a node fail', 1, () => ({ kind: 'failed-fsync', target: 'one' })),
   },
@@ -91,6 +95,7 @@ export const skippedFsync: FaultDescription<NodeFault<'skipped-fsync'>> = {
   needsTracer: true,
   needsSeparateDisk: true,
   isUnnoticeable: true,
+  mayLeaveBadFiles: true,
   drawn: {
     'skipped-fsync': soft('confirms the syncs of a node without doing them', () => ({ kind: 'skipped-fsync', target: 'one' }), 1),
   },
@@ -104,6 +109,9 @@ export const fullDisk: FaultDescription<NodeFault<'full-disk'>> = {
   acts: { on: 'disks', rule: () => ({ kind: 'fail', error: 'ENOSPC' }) },
   needsSeparateDisk: true,
   isolates: true,
+  failsDiskCalls: true,
+  delaysWrites: true,
+  mayLeaveBadFiles: true,
   drawn: {
     'full-disk': hard('fills the disk of one node', 1, () => ({ kind: 'full-disk', target: 'one' })),
   },
@@ -118,6 +126,7 @@ export const misdirectedWrite: FaultDescription<NodeFault<'misdirected-write'>> 
   acts: { on: 'disks', rule: () => ({ kind: 'misdirect' }) },
   simulatedOnly: 'only the simulated world can send a write to the wrong place of a disk',
   damagesDisk: true,
+  mayLeaveBadFiles: true,
   drawn: {
     'misdirected-write': hard('puts one append of a node on older bytes of its disk', minDamaged, (seed, id, nodes) => ({
       kind: 'misdirected-write',
@@ -133,6 +142,7 @@ export const bitRot: FaultDescription<NodeFault<'bit-rot'>> = {
   fields: onNodes,
   acts: { on: 'processes', how: 'kill', damage: 'rot' },
   damagesDisk: true,
+  mayLeaveBadFiles: true,
   drawn: {
     'bit-rot': hard('kills a node and flips a bit on its disk', minDamaged, (seed, id, nodes) => ({
       kind: 'bit-rot',
@@ -150,6 +160,7 @@ export const truncatedFile: FaultDescription<NodeFault<'truncated-file'>> = {
   acts: { on: 'processes', how: 'kill', damage: 'truncate' },
   damagesDisk: true,
   isUnnoticeable: true,
+  mayLeaveBadFiles: true,
   drawn: {
     'truncated-file': hard('kills a node and cuts off the end of a file', minDamaged, (seed, id, nodes) => ({
       kind: 'truncated-file',

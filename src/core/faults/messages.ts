@@ -156,6 +156,7 @@ export const hold: FaultDescription<LinkFault<'hold'>> = {
     },
   },
   isolates: true,
+  stallsConnections: true,
   drawn: {
     hold: hard('holds all messages from one node to the others, and delivers them when the fault ends', 2, () => ({
       kind: 'hold',
@@ -226,6 +227,7 @@ export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms
     return `${ending}${lost}`;
   },
   isInstant: true,
+  picksConnections: true,
   drawn: {
     reset: {
       ...soft('breaks the connections between nodes once; on real processes, half of the times with FIN', () => resetOfAll),

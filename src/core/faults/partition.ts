@@ -16,7 +16,7 @@ const partitions: FaultFamily = {
   },
 };
 
-export type PartitionShape = 'halves' | 'isolate' | 'bridge' | 'ring' | 'one-way';
+type PartitionShape = 'halves' | 'isolate' | 'bridge' | 'ring' | 'one-way';
 
 /**
  * `halves`: target on one side, the rest on the other. `isolate`: each target alone. `bridge`: two halves that share one node (target).
@@ -92,6 +92,7 @@ export const partition: FaultDescription<Partition> = {
     withClients: { holds: 'flag', optional: true, about: 'Cuts each client from the nodes that its home node is cut from' },
   },
   isolates: true,
+  stallsConnections: true,
   drawn: {
     partition: anyShape,
     ...shapes,

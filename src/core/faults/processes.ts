@@ -63,6 +63,8 @@ export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
   acts: { on: 'processes', how: 'power-cut' },
   onlyWhere: 'Linux, with `notesDurable` or as root; or on a [FUSE disk](../guides/disks.md)',
   needsProc: true,
+  delaysWrites: true,
+  mayLeaveBadFiles: true,
   drawn: {
     'power-cut': hard('cuts the power of one node, which loses unsynced data', 1, () => ({ kind: 'power-cut', target: 'one' })),
     'power-cut-majority': fatal('cuts the power of a majority at one instant', 1, () => ({ kind: 'power-cut', target: 'majority' })),

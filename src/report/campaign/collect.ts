@@ -32,11 +32,11 @@ import { groupRuns, type RunGroup } from './group-runs.ts';
 import type { CampaignPage, ControlRow, EntryRow, RunRow, ScenarioRow } from './page-data.ts';
 import { RUNS_LISTED_MAX } from './run-list.ts';
 
-const GROUPS_MAX = 200;
+export const GROUPS_MAX = 200;
 const REASONS_MAX = 200;
 const TEXT_CHARS_MAX = 600;
 /** For its steps, the whole folder of a run is read. */
-const GROUPS_WITH_STEPS_MAX = 5;
+export const GROUPS_WITH_STEPS_MAX = 5;
 
 export interface CollectOptions {
   /** Path of a run's own page, relative to this page; undefined if there is none. */

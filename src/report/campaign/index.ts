@@ -2,15 +2,8 @@
  * The data of a campaign's page, which `html` renders. Runs with the same result are grouped, coverage is summed, and runs that are missing
  * are listed.
  */
-export { type CollectOptions, collectCampaign } from './collect.ts';
+export { collectCampaign } from './collect.ts';
 export { FaultCounts } from './coverage.ts';
 export { groupRuns, type RunGroup, textAfterTitle } from './group-runs.ts';
-export type {
-  CampaignPage,
-  ControlRow,
-  EntryRow,
-  FindingGroup,
-  MatrixGrid,
-  RunRow,
-} from './page-data.ts';
+export type { CampaignPage } from './page-data.ts';
 export { RunList } from './run-list.ts';

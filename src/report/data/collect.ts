@@ -26,7 +26,7 @@ import { scanOf, type TraceTexts } from './trace-scan.ts';
 const NODES_MAX = 200;
 /** The report shows at most this many last lines of each node's log. */
 export const LOG_LINES_MAX = 60;
-const FINDINGS_MAX = 50;
+export const FINDINGS_MAX = 50;
 const MESSAGE_CHARS_MAX = 4000;
 const evidenceBounds = { chars: 600, items: 400, depth: 8 };
 const dataBounds = { chars: 400, items: 2000, depth: 8 };

@@ -13,7 +13,7 @@ import {
 } from './report-data.ts';
 import type { ScannedEvent, TraceScan } from './trace-scan.ts';
 
-const MESSAGES_MAX = 30_000;
+export const MESSAGES_MAX = 30_000;
 /** Messages this long before and after each finding are kept; both times are halved until all messages fit. */
 const WINDOW_BEFORE_MS = 1200;
 const WINDOW_AFTER_MS = 600;

@@ -6,7 +6,7 @@ import type { Span } from './report-data.ts';
 /** What happens this long before or after a moment of a finding is near it. */
 export const NEAR_MS: Ms = 5000;
 /** This many findings have their surroundings in the page. */
-const SURROUNDED_FINDINGS_MAX = 12;
+export const SURROUNDED_FINDINGS_MAX = 12;
 
 /** The first finding, its harm, and the first finding of each other kind. */
 export function leadingFindings({ results }: Pick<RunVerdict, 'results'>): Finding[] {

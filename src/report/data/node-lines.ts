@@ -9,7 +9,7 @@ import { type NodeLine, shorten } from './report-data.ts';
 export const SAMPLED_LINES_MAX = 3000;
 /** For all nodes together, on each side of a moment. */
 export const LINES_AROUND_MAX = 100;
-const LINE_CHARS_MAX = 240;
+export const LINE_CHARS_MAX = 240;
 /** Lines of further kinds count as one kind. */
 const KINDS_MAX = 100;
 

@@ -62,7 +62,7 @@ export class TraceLineCollector {
 }
 
 /** Lines are kept around the moments of this many kinds of findings. */
-const KINDS_WITH_LINES_MAX = 4;
+export const KINDS_WITH_LINES_MAX = 4;
 /** Log lines are of one kind if they begin alike, apart from their numbers. */
 const KIND_CHARS = 40;
 /** The kind of a log line is taken from at most this many of its characters. */

@@ -8,7 +8,7 @@ import type { ExportWriter } from './export-source.ts';
 import { writeJepsenEdn } from './jepsen-edn.ts';
 import { writeShiviz } from './shiviz.ts';
 
-export type { ExportOptions, ExportSource, ExportWindow, ExportWriter } from './export-source.ts';
+export type { ExportSource, ExportWindow } from './export-source.ts';
 
 export interface ExportFormat {
   readonly description: string;

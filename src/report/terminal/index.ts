@@ -8,7 +8,6 @@ export {
   labeled,
   type ProgressState,
   progressLine,
-  type ReplayReport,
   runsProgressLine,
   type SimProgress,
   simProgressLine,

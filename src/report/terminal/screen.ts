@@ -5,9 +5,9 @@
 import { labeled, type TerminalOptions } from './progress.ts';
 import { countRows, cutLine } from './wrap.ts';
 
-export const SCREEN_COLUMNS = 100;
+const SCREEN_COLUMNS = 100;
 /** Of 40 rows, the prompt takes one, and the closing line of a system's own command two. */
-export const SCREEN_ROWS = 37;
+const SCREEN_ROWS = 37;
 
 interface Share {
   /** The rows that it gets before any less important block gets one. */

@@ -9,9 +9,9 @@ import {
   describeExit,
   explainLog,
   type FailedNode,
-  type FaultKind,
   type FaultReport,
   type Finding,
+  faultKindOf,
   type History,
   type HistoryEvent,
   isBackgroundLatency,
@@ -27,16 +27,6 @@ import { describeFailedNode } from '../../findings/index.ts';
 import { describeRemovedFrom, formatSeconds } from '../../report/index.ts';
 import { upgradesIn } from '../goals/upgrades.ts';
 
-/** The faults that may leave files which a node cannot read. */
-const changingFiles: readonly FaultKind[] = [
-  'power-cut',
-  'failed-fsync',
-  'skipped-fsync',
-  'full-disk',
-  'bit-rot',
-  'truncated-file',
-  'misdirected-write',
-];
 const FAULTS_NAMED_MAX = 3;
 
 const uncaughtAdvice: Advice = {
@@ -135,7 +125,7 @@ function whatStruckLinks(plan: Plan, node: NodeId, faults: readonly FaultReport[
 /** Sentences about the latest faults that changed the node's files before this time, and about what each power cut removed. */
 function whatStruckDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
   const earlier = faults
-    .filter(({ kind, target, state }) => changingFiles.includes(kind) && target.includes(node) && state === 'in-force')
+    .filter(({ kind, target, state }) => faultKindOf(kind)?.mayLeaveBadFiles === true && target.includes(node) && state === 'in-force')
     .flatMap(({ beganAtMs, ...fault }) => (beganAtMs === undefined || beganAtMs > beforeMs ? [] : [{ ...fault, beganAtMs }]))
     .sort((a, b) => a.beganAtMs - b.beganAtMs)
     .slice(-FAULTS_NAMED_MAX);

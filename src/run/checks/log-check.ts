@@ -146,7 +146,7 @@ const memoryError = /^panic: runtime error: |\bSIGSEGV\b|\bsignal:? 11\b|Segment
 function excuseOf({ node, text, atMs = Number.POSITIVE_INFINITY }: Message, { faults, history }: LoggedRun): string | undefined {
   const fault = faults.find(
     ({ kind, target, beganAtMs = Number.POSITIVE_INFINITY }) =>
-      (((kind === 'failed-fsync' || kind === 'full-disk') && !memoryError.test(text)) || faultKindOf(kind)?.damagesDisk === true) &&
+      ((faultKindOf(kind)?.failsDiskCalls === true && !memoryError.test(text)) || faultKindOf(kind)?.damagesDisk === true) &&
       target.includes(node) &&
       beganAtMs <= atMs + FAULT_PROOF_MS,
   );

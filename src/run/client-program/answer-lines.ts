@@ -1,7 +1,7 @@
 /** Reads the standard output of a client program: cuts it into lines, and checks each against the protocol. */
 import { type AttemptResult, defined, isJsonObject, type Json, type JsonObject, type Operation, parseJson } from '../../core/index.ts';
 
-export const LINE_BYTES_MAX: number = 16 * 1024 * 1024;
+const LINE_BYTES_MAX: number = 16 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
 /** The output breaks the protocol. The message continues "expected". */

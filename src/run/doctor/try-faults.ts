@@ -97,7 +97,7 @@ export async function tryFaults(
 }
 
 function endsNodes(name: string): boolean {
-  return name === 'failed-fsync' || name === 'full-disk';
+  return faultKindOf(name)?.failsDiskCalls === true;
 }
 
 function runToEnd(step: FaultStep, nemesis: Nemesis): Promise<FaultReport> {

@@ -46,7 +46,7 @@ interface ActivityOptions {
 export function seesLinks(plan: Plan): boolean {
   const { startsNodes, privateNamespaces } = worldNamed(plan.world);
   if (!startsNodes) return false;
-  return !privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset' || kind === 'blackhole');
+  return !privateNamespaces || possibleFaults(plan).some(({ kind }) => faultKindOf(kind)?.picksConnections === true);
 }
 
 /** The nodes that a fault's target names, by themselves or as ends of links. */
@@ -57,7 +57,7 @@ function nodesIn(target: readonly string[]): string[] {
 const answeringErrors: readonly string[] = ['not-leader', 'rejected-midway', 'unexpected'];
 
 /** Whether a node that ends an operation with this error has understood it, and has said no for a reason of its own. */
-export function isAnswer(error: string, errors: Readonly<Record<string, ErrorMeaning>>): boolean {
+function isAnswer(error: string, errors: Readonly<Record<string, ErrorMeaning>>): boolean {
   return (errors[error]?.definite === true && !errors[error].retry) || answeringErrors.includes(error) || /^http-[34]/.test(error);
 }
 

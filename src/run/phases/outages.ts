@@ -4,12 +4,13 @@
  */
 import type { NodeDeath } from '../../cluster/index.ts';
 import {
+  builtInKindOf,
   type Clock,
+  faultKindOf,
   type HistoryEvent,
   isJsonObject,
   type Link,
   linkEffects,
-  linkRuleOf,
   type Ms,
   type NodeId,
   nodesNeededBy,
@@ -73,11 +74,11 @@ export class Outages {
     const kind = step?.kind ?? String(value['kind']);
     // The restart after a known hang is no step of the plan.
     if (step === undefined && !id.startsWith(HANG_ID_PREFIX)) return;
-    if (step !== undefined && linkRuleOf(step)?.kind === 'blackhole') this.#silenceEndMs = atMs + SILENCE_MS;
+    if (step !== undefined && builtInKindOf(step)?.silencesConnections === true) this.#silenceEndMs = atMs + SILENCE_MS;
     if (system.services === undefined) return;
     const target = [value['target'] ?? []].flat().map(String);
     const nodes = stateUnder(kind) !== undefined || restartsNodes(kind) ? target : [];
-    const mayStall = kind === 'hold' || kind === 'partition' || kind === 'blackhole';
+    const mayStall = faultKindOf(kind)?.stallsConnections === true;
     const affected = step === undefined ? [] : linkEffects(step, target, system.nodes);
     const links = affected.filter(({ effect }) => effect === 'cut' || mayStall);
     if (nodes.length + links.length > 0) this.#outages.push({ id, kind, nodes, links, fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
@@ -104,7 +105,7 @@ export class Outages {
     return this.#feltBy(node).findLast((outage) => {
       const { kind, fromMs, toMs } = outage;
       // Its connections stay silent after its end.
-      if (kind === 'blackhole') return nowMs - fromMs > STAYS_AWAY_MS && nowMs - fromMs < SILENCE_MS;
+      if (faultKindOf(kind)?.silencesConnections === true) return nowMs - fromMs > STAYS_AWAY_MS && nowMs - fromMs < SILENCE_MS;
       if (nowMs > toMs + SHUTDOWN_MS) return false;
       if (this.startDuring(outage, node) !== undefined) return true;
       if (nowMs <= toMs) return nowMs - fromMs > STAYS_AWAY_MS;

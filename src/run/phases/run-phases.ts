@@ -609,6 +609,8 @@ class Phases implements RunPhases {
   /** A majority that was not asked because the load was cut short, or that is known not to serve, cannot meet its goal. */
   #coreResult(plan: Plan, liveness: CheckerResult): LivenessEvidence['core'] {
     if (this.#loadEnd !== undefined) return { state: 'unavailable', why: 'the load ended early' };
+    if (this.#interrupted !== undefined && this.#evidence.core === undefined)
+      return { state: 'unavailable', why: 'the run was interrupted' };
     const isKnown = (finding: Finding): boolean => knownReasonOf({ checker: 'liveness', finding }, plan) !== undefined;
     const isCoreKnown = liveness.findings.some((finding) => finding.rule === 'core-stuck' && isKnown(finding));
     return isCoreKnown ? { state: 'unavailable', why: 'its failure is known' } : this.#evidence.core;

@@ -8,7 +8,7 @@ import { createTokenCheck, type NodeTls, watchHandshakes } from './security.ts';
 /** Maximum number of open requests. Further ones get 503 `temporarily-unavailable`. */
 export const MAX_OPEN_REQUESTS = 8192;
 /** Maximum number of client connections. Further ones are closed immediately. */
-const MAX_CLIENT_CONNECTIONS = 2048;
+export const MAX_CLIENT_CONNECTIONS = 2048;
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
 /** Long, because if the server closes an idle connection just as the next request arrives, the outcome of that request is unknown. */

@@ -169,7 +169,7 @@ class PeerDialler {
 }
 
 /** Maximum number of connections from peers. Further ones are closed immediately. */
-const MAX_PEER_CONNECTIONS = 512;
+export const MAX_PEER_CONNECTIONS = 512;
 /** A connection that does not identify its node within this time is closed. */
 const HELLO_TIMEOUT_MS = 10_000;
 

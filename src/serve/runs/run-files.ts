@@ -7,7 +7,7 @@ import { runFiles } from '../../store/index.ts';
 export const RUN_FILES_MAX = 2000;
 const DEPTH_MAX = 4;
 
-export interface RunFile {
+interface RunFile {
   /** Path in the run's folder, with slashes: `trace/n1.jsonl`. */
   readonly path: string;
   readonly bytes: number;

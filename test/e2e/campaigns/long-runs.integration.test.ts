@@ -2,7 +2,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RunVerdict } from '../../../src/core/index.ts';
-import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
+import { until } from '../../../src/test-wait.ts';
+import { latestRun, makeFolder, runCli, startCli } from '../support/test-cli.ts';
 import { writeSuite } from '../support/test-suites.ts';
 
 const folder = makeFolder();
@@ -122,4 +123,16 @@ it('checks a history that does not fit into memory like a short one, and leaves 
   expect(readdirSync(dir).filter((name) => name.startsWith('.'))).toEqual([]);
   const checked = await cli('check', dir, '--reporter', 'json');
   expect(JSON.parse(checked.stdout).runs[0]).toMatchObject({ outcome: 'pass', ops: verdict.ops });
+});
+
+it('an interrupted run does not blame a node for the majority phase that it left out', async () => {
+  const { child, ended } = startCli(folder.path, ['run', '--seed', '1', '--time-limit', '10m', '--results', 'interrupted']);
+  const readFile = (name: string): string => {
+    const path = join(folder.path, 'interrupted/latest', name);
+    return existsSync(path) ? readFileSync(path, 'utf8') : '';
+  };
+  await until('a fault', () => readFile('history.jsonl').includes('fault-end'));
+  child.kill('SIGINT');
+  expect((await ended).code).toBe(2);
+  expect(readFile('verdict.json')).not.toContain('never asked to serve');
 });

@@ -73,11 +73,6 @@ export const etcdProgram: LabProgram = (node, address, addresses) => {
   ].join(' ');
 };
 
-/** A Node script on each host, over ssh only. Its arguments are the node, its address, and all addresses as a JSON object. */
-export function nodeProgram(script: string): LabProgram {
-  return (node, address, addresses) => `exec ${[process.execPath, script, node, address, JSON.stringify(addresses)].map(quote).join(' ')}`;
-}
-
 /** Resolves when each host has started its program, which may not listen yet. */
 export async function startLab({ transport, hostCount = 3, program }: LabSettings): Promise<Lab> {
   const nodes = Array.from({ length: hostCount }, (_, index) => `n${index + 1}`);

@@ -122,16 +122,16 @@ const configurationsLimit = 1000;
 const stepsLimit = 400_000;
 
 /** The budget is spent, which proves nothing. */
-export class TooMany extends Error {}
+class TooMany extends Error {}
 
-export interface Moment {
+interface Moment {
   readonly piece: Piece;
   readonly position: number;
   readonly isReturn: boolean;
 }
 
 /** Calls and returns in order; of two at one position the call comes first, as intervals are closed. */
-export function momentsOf(pieces: readonly Piece[]): Moment[] {
+function momentsOf(pieces: readonly Piece[]): Moment[] {
   const moments = pieces.flatMap((piece): Moment[] => {
     const call = { piece, position: piece.from, isReturn: false };
     return piece.unknown ? [call] : [call, { piece, position: piece.to, isReturn: true }];
@@ -140,19 +140,19 @@ export function momentsOf(pieces: readonly Piece[]): Moment[] {
 }
 
 /** A state, and which of the open operations took effect in it. */
-export interface Configuration {
+interface Configuration {
   readonly state: number;
   readonly done: readonly Piece[];
 }
 
-export type Configurations = ReadonlyMap<string, Configuration>;
+type Configurations = ReadonlyMap<string, Configuration>;
 
 /**
  * All configurations that some order of the operations called so far leads to, where an operation takes effect only if a return needs it,
  * or needs an operation after it. Every order that explains a history goes through one of these at every moment: the one after its shortest
  * beginning that has all operations that had returned.
  */
-export class Reaching<State> {
+class Reaching<State> {
   private readonly model: Model<State>;
   private readonly classOf: (state: State) => unknown;
   private readonly states: State[] = [];

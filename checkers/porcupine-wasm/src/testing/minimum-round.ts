@@ -8,7 +8,7 @@ import { specifications } from './specifications.ts';
 import { withoutHints } from './weaken-round.ts';
 
 /** The result for one random history. `no-proof`: the operations of the minimum fail one of the two guarantees of `minimize`. */
-export type MinimumVerdict = 'valid' | 'proof' | 'no-proof' | 'no-minimum';
+type MinimumVerdict = 'valid' | 'proof' | 'no-proof' | 'no-minimum';
 
 export interface MinimumRound {
   readonly verdict: MinimumVerdict;

@@ -132,8 +132,6 @@ function explain<State>(
   return { ...evidence(model, partition, at, reached, false, limits.deadline), ...withContradiction };
 }
 
-export type { ContainerConflict } from './elements.ts';
-
 type ContainerName = 'queue' | 'stack' | 'priority-queue';
 
 interface Container {

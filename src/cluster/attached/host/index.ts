@@ -3,4 +3,4 @@
  * undoes it by itself when the controller dies, freezes or is cut off. A host must consent by a mark, and admits one run at a time.
  */
 export { openHost } from './host.ts';
-export { type Cut, type Host, type HostSettings, LEASE_MS, type NodeCommands } from './types.ts';
+export { type Host, type HostSettings, LEASE_MS, type NodeCommands } from './types.ts';

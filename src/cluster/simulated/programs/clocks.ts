@@ -43,7 +43,7 @@ export class ProgramClock {
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 
-export function replaceMethod(owner: object, key: PropertyKey, replacement: (original: Method) => Method): void {
+function replaceMethod(owner: object, key: PropertyKey, replacement: (original: Method) => Method): void {
   Reflect.set(owner, key, replacement(Reflect.get(owner, key)));
 }
 

@@ -22,7 +22,7 @@ const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFCHR } = constants;
 const SYMLINKS_MAX = 40;
 const NAME_BYTES_MAX = 255;
 /** Files are held in memory. */
-export const FILE_BYTES_MAX: number = 256 * 1024 * 1024;
+const FILE_BYTES_MAX: number = 256 * 1024 * 1024;
 /** The time of files that no program has changed: 2020-01-01. */
 const UNCHANGED_MS = 1_577_836_800_000;
 

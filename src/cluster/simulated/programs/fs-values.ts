@@ -19,7 +19,7 @@ export function wrongType(name: string, expected: string, value: unknown): Error
   return nodeError(TypeError, 'ERR_INVALID_ARG_TYPE', `The "${name}" argument must be ${expected}. Received ${inspect(value)}`);
 }
 
-export function wrongValue(name: string, value: unknown, reason = 'is invalid'): Error {
+function wrongValue(name: string, value: unknown, reason = 'is invalid'): Error {
   return nodeError(TypeError, 'ERR_INVALID_ARG_VALUE', `The argument '${name}' ${reason}. Received ${inspect(value)}`);
 }
 

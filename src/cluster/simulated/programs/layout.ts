@@ -10,7 +10,7 @@ const FIRST_NODE_PORT = 10_000;
 const PORTS_PER_NODE = 10;
 /** Client threads dial these ports, one for each pair of a thread and a node. */
 export const FIRST_CLIENT_ALIAS = 20_000;
-export const ROOT_FOLDER = '/faultline';
+const ROOT_FOLDER = '/faultline';
 
 /** What all simulated processes of one run share. */
 export interface ProgramWorld {

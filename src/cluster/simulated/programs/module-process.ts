@@ -33,8 +33,8 @@ import type { ProcessOptions } from './running-process.ts';
 import { currentBoot, outsideSteps, step } from './scheduler.ts';
 import { SimulatedProcess } from './simulated-process.ts';
 
-const REQUEST_TIMEOUT_MS = 1000;
-const FUNCTION_TIMEOUT_MS = 5000;
+export const REQUEST_TIMEOUT_MS = 1000;
+export const FUNCTION_TIMEOUT_MS = 5000;
 const OUTPUT_LINES_MAX = 32;
 
 export type Answered<Answer = Json> = (error: Error | undefined, answer?: Answer) => void;

@@ -10,10 +10,10 @@ import type { EventLoop } from '../event-loop.ts';
 import type { RunningProcess } from './running-process.ts';
 
 /** More ticks than this after one callback are an endless loop. */
-const TICKS_MAX = 2_000_000;
+export const TICKS_MAX = 2_000_000;
 /** The watchdog is started again after this much real time, so that only a single step can exceed its limit. */
 const SLICE_MS = 250;
-const STEP_SECONDS_DEFAULT = 60;
+export const STEP_SECONDS_DEFAULT = 60;
 
 /** Runs Node's own tick queue, the microtasks, and the handlers of unhandled rejections. */
 const runHostQueues = (process as unknown as { _tickCallback(): void })._tickCallback;

@@ -5,7 +5,7 @@ import { Latencies } from '../peer-network.ts';
 import type { ProgramWorld } from './layout.ts';
 
 /** Simulated nodes compute in no time, so a storm fills no queue. This is more than real nodes on one machine send. */
-export const MESSAGES_PER_SECOND_MAX = 100_000;
+const MESSAGES_PER_SECOND_MAX = 100_000;
 
 interface SimulatedRouterOptions {
   readonly open: NonNullable<ServiceNodes['stdio']>;

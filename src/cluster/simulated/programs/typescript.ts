@@ -8,7 +8,7 @@ import { getOrInsert, orUndefined } from '../../../core/index.ts';
 import type { TypeScriptRunner } from './command.ts';
 import { outsideProcesses } from './scheduler.ts';
 
-export interface Transpiled {
+interface Transpiled {
   readonly code: string;
   /** Absent if every line has kept its number. */
   readonly map?: SourceMap;

@@ -76,7 +76,7 @@ function timesOf(run: Run, finding: Finding): number[] {
   return times.length > 0 || when === undefined ? times : [when.fromMs, when.toMs];
 }
 
-export const momentNames: Readonly<Record<FindingState['moment'], string>> = {
+const momentNames: Readonly<Record<FindingState['moment'], string>> = {
   write: 'the write',
   answer: 'the wrong answer',
   finding: 'the finding',
