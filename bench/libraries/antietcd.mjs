@@ -1,5 +1,5 @@
 /**
- * The npm package antietcd, started by its own command, with the option that makes reads linearizable. See docs/findings.md.
+ * The npm package antietcd, started by its own command, with the option that makes reads linearizable. See findings/README.md.
  *
  *   npm install --no-save antietcd@1.3.1
  *   npx faultline sim --system ./bench/libraries/antietcd.mjs --workload register

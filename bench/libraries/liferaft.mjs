@@ -1,6 +1,6 @@
 /**
  * Registers on the npm package liferaft. The library keeps its term and vote only in memory, so use no faults that restart a node. See
- * docs/findings.md.
+ * findings/README.md.
  *
  *   npm install --no-save liferaft@1.0.0 memdown@1
  *   npx faultline sim --system ./bench/libraries/liferaft.mjs --workload register --nemesis partition

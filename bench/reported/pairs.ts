@@ -138,7 +138,7 @@ export const pairs: readonly Pair[] = [
   {
     name: 'redis-decoder',
     package: 'redis',
-    // Version 4.6.5 has the fix, but fails after a truncated reply (docs/findings.md).
+    // Version 4.6.5 has the fix, but fails after a truncated reply (findings/README.md).
     versions: { buggy: '4.6.4', fixed: '6.2.1', current: '6.4.0' },
     report: 'https://github.com/redis/node-redis/issues/2419',
     trigger: 'a reply is split within the header of a nested empty array',

@@ -12,7 +12,7 @@ export function commandsPage(): string {
   const commands = program.commands.flatMap(withSubcommands);
   return page(
     'Commands',
-    '`npx faultline COMMAND --help` prints the same. [Run suites](../guides/suites.md) shows the commands in use, and [How a run works](../concepts.md#outcomes) explains the exit codes.',
+    'The `--help` of each command prints the same. [Run suites](../guides/suites.md) shows the commands in use, and [How a run works](../concepts.md#outcomes) explains the exit codes.',
     ...commands.flatMap((command) => describeCommand(command, commands)),
   );
 }

@@ -1,4 +1,4 @@
-/** Settings of V8 for the whole process. `npm run bench -- long-runs` shows their effect. */
+/** Settings of V8 for the whole process. */
 import { setFlagsFromString } from 'node:v8';
 
 let isInliningLimited = false;

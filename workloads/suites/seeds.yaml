@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=./schema.json
 #
-# Every algorithm of the lessons: as it should be, and with the mistakes of published teaching code that docs/findings.md lists. `npm run seeds` runs them in simulation.
+# Every algorithm of the lessons: as it should be, and with the mistakes of published teaching code that findings/README.md lists. `npm run seeds` runs them in simulation.
 name: seeds
 description: The algorithms of the lessons, correct and with mistakes from teaching code.
 

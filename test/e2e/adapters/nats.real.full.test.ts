@@ -1,4 +1,4 @@
-/** No test deposes a leader under load: Debian 12's version then really loses writes (docs/findings.md). */
+/** No test deposes a leader under load: Debian 12's version then really loses writes (findings/README.md). */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';

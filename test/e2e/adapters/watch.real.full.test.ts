@@ -1,4 +1,4 @@
-/** The workload `watch` on real programs. The plans avoid the known bugs of Debian's versions, which docs/findings.md lists. */
+/** The workload `watch` on real programs. The plans avoid the known bugs of Debian's versions, which findings/README.md lists. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';

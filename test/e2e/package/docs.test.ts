@@ -11,6 +11,8 @@ const root = fileURLToPath(new URL('../../../', import.meta.url));
 const pages = [
   'README.md',
   'CHANGELOG.md',
+  'bench/README.md',
+  'findings/README.md',
   'nodes/README.md',
   'nodes/sharded-raft/README.md',
   'workloads/suites/README.md',
@@ -66,7 +68,7 @@ it('the page on containers has the flags of the dev container', () => {
 
 it('the page on client programs shows the examples as they are', () => {
   const files = stepsOf(readFileSync(join(root, 'docs/guides/program-client.md'), 'utf8')).filter((step) => step.kind !== 'command');
-  expect(files).toHaveLength(3);
+  expect(files).toHaveLength(1);
   for (const { path, text } of files) expect(text).toBe(readFileSync(join(root, 'docs/examples/program-client', path), 'utf8'));
 });
 

@@ -41,7 +41,7 @@ describe('the packed file', () => {
     );
     // No other files, and no tests or sources in dist.
     const shipped =
-      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|application|crash|findings|own-system|own-raft|lessons|maelstrom)|\.devcontainer|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
+      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|application|crash|findings|own-system|own-raft|lessons|maelstrom)|\.devcontainer|findings|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
     expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     expect(paths.filter((path) => /\.map$|\.test\.|\/test-|(?<!\.d)\.ts$/.test(path))).toEqual([]);
   });
@@ -51,6 +51,8 @@ describe('the packed file', () => {
       'docs/application/shop.yaml',
       'docs/crash/counter.py',
       'docs/findings/mosquitto.sh',
+      'docs/examples/findings/mosquitto.sh',
+      'findings/README.md',
       'docs/maelstrom/broadcast.mjs',
       'docs/own-raft/hashicorp/main.go',
       'docs/own-system/system.mjs',

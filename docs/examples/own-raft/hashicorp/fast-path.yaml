@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../../../workloads/suites/schema.json
 #
-# The library with its default handling of heartbeats. Many runs find that a resumed node stores an older term: see docs/findings.md.
+# The library with its default handling of heartbeats. Many runs find that a resumed node stores an older term: see findings/README.md.
 name: hashicorp-raft-fast-path
 system: ./system.mjs
 config: { heartbeatFastPath: true }

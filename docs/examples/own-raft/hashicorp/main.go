@@ -68,7 +68,7 @@ func main() {
 }
 
 // withoutFastPath leaves heartbeats to the library's main loop, which a transport may do. On the fast path they race with elections, and
-// the stored term can decrease: see "hashicorp/raft" in docs/findings.md.
+// the stored term can decrease: see "hashicorp/raft" in findings/README.md.
 type withoutFastPath struct{ raft.Transport }
 
 func (withoutFastPath) SetHeartbeatHandler(func(raft.RPC)) {}
