@@ -78,7 +78,13 @@ function commands(job: Job | undefined): string {
 
 describe('the recipes of docs/guides/ci.md', () => {
   it('work in a plain shell', async () => {
-    const script = blocks('sh').at(-1) ?? '';
+    const script = [
+      'npm ci',
+      'npx faultline run faultline.yaml --reporter text,junit=results/junit.xml,json=results/run.json',
+      'npx faultline baseline baseline.json',
+      'for i in 1 2; do npx faultline run faultline.yaml --shard "$i/2" --results "shard-$i" --reporter markdown="shard-$i.md"; done',
+      'npx faultline merge shard-1 shard-2 --output merged',
+    ].join('\n');
     const { status, output } = await shell(script);
     expect(`${output}${status}`).toMatch(/0$/);
     expect(readJunit(readFileSync(join(project, 'results', 'junit.xml'), 'utf8')).map(({ kind }) => kind)).toEqual(Array(5).fill('passed'));

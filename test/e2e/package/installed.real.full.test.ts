@@ -1,10 +1,14 @@
-/** In a project that installed only the packed file: the example's test, and every command of the README and docs/guides/suites.md. */
+/**
+ * In a project that installed only the packed file: the example's test, every command of the README and docs/guides/suites.md, and the
+ * other commands of the program.
+ */
 import { spawn, spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { optimizeLater } from '../support/test-cli.ts';
 import { makeInstalledProject, repository } from '../support/test-own-project.ts';
+import { save, stepsOf } from './test-pages.ts';
 
 const folder = makeInstalledProject();
 const project = folder.path;
@@ -43,14 +47,53 @@ describe('the test of the example', () => {
   }
 });
 
-describe('the README and the page on suites', () => {
-  const pages = readText('README.md') + readText('docs/guides/suites.md');
-  const commands = [...pages.matchAll(/^ {4}(npx faultline .+?)(?: {2,}.*)?$|`(npx faultline [^`]+)`/gm)].map(
+/** What the two pages do not show. Most of these commands use the results of earlier ones. */
+const otherCommands = [
+  'run --nodes 3 --nemesis partition-leader,kill --time-limit 5s',
+  'check results/latest',
+  'check results/latest/history.jsonl --model kv',
+  'check results/latest/trace --checkers raft-safety',
+  'report results/latest --open',
+  'report results/latest --export csv',
+  'serve',
+  'run --scenario deposed-leader,lagging-candidate --world simulated --seed 1',
+  'init --only suite',
+  'run faultline.yaml --world simulated --seed 7',
+  'baseline baseline.json',
+  'run faultline.yaml --world simulated --seed 7 --shard 1/2 --results shard-1',
+  'run faultline.yaml --world simulated --seed 7 --shard 2/2 --results shard-2',
+  'merge shard-1 shard-2 --output all',
+  'sim --seeds 1..20',
+  'sim --bug commit-previous-term',
+  'replay results/latest',
+  'shrink results/latest',
+  'run results/latest/plan.json',
+  'bugs',
+  'bugs run stale-read ack-before-fsync',
+  'bugs run stale-read --world local',
+  'list',
+  'list kill-leader',
+  'doctor',
+  'doctor faultline.yaml',
+  'clean --keep 20',
+  'maelstrom test --help',
+  'raft --help',
+].map((command) => `npx faultline ${command}`);
+
+describe('the README, the page on suites, and the other commands', () => {
+  const suitesPage = readText('docs/guides/suites.md');
+  const pages = readText('README.md') + suitesPage;
+  const shownCommands = [...pages.matchAll(/^ {4}(npx faultline .+?)(?: {2,}.*)?$|`(npx faultline [^`]+)`/gm)].map(
     ([, line, inline]) => line ?? inline ?? '',
   );
+  const commands = [...shownCommands, ...otherCommands];
+
+  beforeAll(() => {
+    for (const step of stepsOf(suitesPage)) if (step.kind === 'file') save(project, step);
+  });
 
   it('has commands', () => {
-    expect(commands.length).toBeGreaterThan(20);
+    expect(shownCommands.length).toBeGreaterThan(7);
     // `--open` starts this program instead of a browser.
     writeFileSync(join(programs, 'xdg-open'), '#!/bin/sh\n');
     chmodSync(join(programs, 'xdg-open'), 0o755);
