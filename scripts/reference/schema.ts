@@ -1,23 +1,49 @@
 import { knownNames } from '../../src/cli/options/subject.ts';
-import { suiteJsonSchema } from '../../src/suite/index.ts';
-import { code } from './markdown.ts';
+import { durationPattern, suiteJsonSchema } from '../../src/suite/index.ts';
+import { code, table } from './markdown.ts';
 
-/** The part of JSON Schema that the suite's schema uses. */
+/** The part of JSON Schema that our schemas use. */
 export interface Schema {
   readonly $ref?: string;
   readonly allOf?: readonly Schema[];
   readonly anyOf?: readonly Schema[];
   readonly oneOf?: readonly Schema[];
-  readonly type?: string;
+  readonly type?: string | readonly string[];
   readonly const?: unknown;
   readonly enum?: readonly unknown[];
   readonly minimum?: number;
   readonly maximum?: number;
+  readonly pattern?: string;
   readonly items?: Schema;
+  readonly additionalProperties?: Schema | false;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
   readonly description?: string;
   readonly definitions?: Readonly<Record<string, Schema>>;
+}
+
+/** A table with one row for each key of a map, except those that the schema `shared` has too. */
+export function keyTable(map: Schema, shared?: Schema): string {
+  const sharedKeys = Object.keys(shared?.properties ?? {});
+  const own = Object.entries(fieldsOf(map) ?? {}).filter(([key]) => !sharedKeys.includes(key));
+  return table(
+    ['key', 'value', 'meaning'],
+    own.map(([key, schema]) => row(key, schema)),
+  );
+}
+
+/** The schema of one key of a map. */
+export function fieldOf(map: Schema, key: string): Schema {
+  const field = fieldsOf(map)?.[key];
+  if (field === undefined) throw new Error(`the schema has no key ${key}`);
+  return field;
+}
+
+/** The schema of the values under a key like `services`, where the user chooses the names. */
+export function entryOf(map: Schema, key: string): Schema {
+  const { additionalProperties } = fieldOf(map, key);
+  if (additionalProperties === undefined || additionalProperties === false) throw new Error(`${key} is no map of named entries`);
+  return additionalProperties;
 }
 
 /** The row of a key, followed by the rows of all keys nested in it or in the items of its list. */
@@ -63,6 +89,7 @@ export function formOf(schema: Schema): string {
   if (only !== undefined) return `\`${String(only)}\``;
   if (values !== undefined) return values.map((value) => `\`${String(value)}\``).join(', ');
   if (anyOf !== undefined) return [...new Set(anyOf.map(formOf))].join(', or ');
+  if (Array.isArray(type)) return type.map((each: string) => formOf({ type: each })).join(', or ');
   if (type === 'array') return items === undefined ? 'a list' : `a list of: ${items.oneOf === undefined ? formOf(items) : 'steps'}`;
   if (type === 'object') return 'a map';
   if (type === 'integer' || type === 'number') return numberForm(resolve(schema));
@@ -72,7 +99,7 @@ export function formOf(schema: Schema): string {
 
 function numberForm({ type, minimum, maximum }: Schema): string {
   const kind = type === 'integer' ? 'a whole number' : 'a number';
-  if (minimum === undefined) return kind;
+  if (minimum === undefined || minimum === Number.MIN_SAFE_INTEGER) return kind;
   return maximum === undefined || maximum === Number.MAX_SAFE_INTEGER ? `${kind} from ${minimum}` : `${kind}, ${minimum} to ${maximum}`;
 }
 
@@ -80,6 +107,7 @@ function numberForm({ type, minimum, maximum }: Schema): string {
 function isDuration(schema: Schema): boolean {
   return (
     schema.$ref === durationRef ||
+    (schema.anyOf ?? []).some(({ pattern }) => pattern === durationPattern.source) ||
     (schema.allOf ?? []).some(isDuration) ||
     (schema.$ref !== undefined && isDuration(definitionOf(schema.$ref)))
   );

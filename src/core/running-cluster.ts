@@ -5,11 +5,13 @@ import type { NodeId } from './operation.ts';
 import type { Listening, NodeCommand, RunState } from './system.ts';
 
 export interface RunningCluster {
+  /** The names of all nodes. */
   readonly nodes: readonly NodeId[];
   /** The settings of the run. */
   readonly config: JsonObject;
+  /** An object that is empty when a run begins. `launch`, probes, faults and clients share it. */
   readonly state: RunState;
-  /** Only with `--attach`: how the names of the run's own keys and tables begin. See `ClientContext.keyPrefix`. */
+  /** Only with `--attach`: how the names of the run's own keys and tables begin. */
   readonly keyPrefix?: string;
   /** Aborted when the function that got this cluster has ended, has taken too long, or the run ends. */
   readonly signal: AbortSignal;
@@ -19,7 +21,7 @@ export interface RunningCluster {
   readonly hosts: Readonly<Record<NodeId, string>>;
   /** Where the node itself listens. Faults do not affect connections to these ports. */
   ports(node: NodeId): Required<Listening>;
-  /** The address by which the other nodes know each node: see `NodeLaunch.addresses`. */
+  /** The address by which the other nodes know each node. */
   readonly addresses: Readonly<Record<NodeId, string>>;
   /** Whether the node is ready and not paused. */
   isUp(node: NodeId): boolean;
@@ -38,7 +40,9 @@ export interface ControlledCluster extends RunningCluster {
   readonly targets: readonly NodeId[];
   /** The node that has last reported to lead, unless it has ended since. Faultline always gives it; your own mock may lack it. */
   leader?(): NodeId | undefined;
+  /** Kills the node, which stays down until `start` or the end of the fault. */
   kill(node: NodeId): Promise<void>;
+  /** Pauses the node until `start` or the end of the fault. */
   pause(node: NodeId): Promise<void>;
   /**
    * Kills the node and deletes its data. `setUp` runs again before its next start. In a fault with the purpose `membership`, it rejects with

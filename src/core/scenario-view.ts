@@ -16,7 +16,9 @@ export interface ScenarioService {
 }
 
 export interface ScenarioView {
+  /** The seed of the run. */
   readonly seed: number;
+  /** Each service with its `name` and `nodes`. A system without `services` has one. */
   readonly services: readonly ScenarioService[];
   /** The time since the load began. */
   nowMs(): Ms;

@@ -9,6 +9,7 @@ import type { Ms } from './time.ts';
 
 /** A test case: a sequence of faults that waits for what the system does. */
 export interface Scenario<Place extends ScenarioPlace = ScenarioService, Context extends ScenarioContext = ScenarioContext> {
+  /** Selects it with `--scenario`. */
   readonly name: string;
   /** One or two sentences, for `faultline list scenarios` and the report. */
   readonly description?: string;
@@ -74,6 +75,7 @@ export interface ScenarioContext {
    * `convergence`), the scenario ends here and is listed as not tested.
    */
   until<Value>(observe: () => Value | false | null | undefined, withinMs?: Ms): ScenarioSteps<Value>;
+  /** Waits for this time. */
   sleep(ms: Ms): ScenarioSteps;
 }
 

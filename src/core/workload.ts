@@ -33,6 +33,7 @@ export interface OperationContext {
   readonly memory: Json | undefined;
   /** The value that this client last read or wrote under the key; undefined if there is none. */
   readonly lastSeen: Json | undefined;
+  /** Makes random choices: `unit()`, `integer(from, to)`, `item(items)` and `weighted(weights)`. */
   readonly draw: Draw;
   /** Draws another key in the way that `key` was drawn, for an operation with several keys. */
   drawKey(): string;
@@ -73,7 +74,7 @@ export interface OperationKind {
   onlyReads?(value: Json): boolean;
   /**
    * The values in this answer that other operations wrote: no initial values, and none of its own writes. A run in which no operation
-   * observed any is vacuous. Default: the answer, or the reads of a list of `['r' | 'w' | 'append', key, value]`; null, 0 and [] are initial.
+   * observed any misses a goal. Default: the answer, or the reads of a list of `['r' | 'w' | 'append', key, value]`; null, 0 and [] are initial.
    */
   observed?(value: Json, answer: Json): readonly Json[];
   /** For a final read that succeeded: the argument with which it is sent again, as to drain a queue. Undefined if it is done. */
@@ -84,6 +85,7 @@ export type RenameKey = (key: string) => string;
 
 /** The operations that clients send, and the checkers that check them. */
 export interface Workload {
+  /** Selects it in a suite and with `--workload`. */
   readonly name: string;
   /** The property that it tests, in one sentence. */
   readonly description: string;
@@ -92,6 +94,7 @@ export interface Workload {
   readonly model?: string | SequentialModel;
   /** Names of Faultline's checkers, or your own checkers. */
   readonly checkers: readonly (string | Checker)[];
+  /** The kinds of operation, by the name that the history has as `f`. */
   readonly operations: Readonly<Record<string, OperationKind>>;
   /** Returns the name of the next operation. Default: drawn by weight. */
   next?(context: OperationContext): string;

@@ -41,31 +41,78 @@ const address = z.string({ error: expectedAddress });
 const expectedName = "expected the name in the target's mark, made of letters, digits and . _ - : @ /";
 
 const faultSchema = z.strictObject({
-  begin: command,
-  end: command.optional(),
-  proof: z.union([command, z.strictObject({ changes: command })], { error: 'expected a command, or { changes: COMMAND }' }).optional(),
-  within: duration('How long the proof may take').optional(),
-  target: z.enum(['one', 'leader', 'follower', 'minority', 'all']).optional(),
+  begin: command.describe('Causes the fault. With a placeholder, it runs for each target node.'),
+  end: command.optional().describe('Undoes the fault. It also runs after a `begin` that failed, and may run twice.'),
+  proof: z
+    .union([command, z.strictObject({ changes: command })], { error: 'expected a command, or { changes: COMMAND }' })
+    .optional()
+    .describe(
+      'A command that fails before the fault and succeeds during it, or `{ changes: COMMAND }` for one whose output the fault changes.',
+    ),
+  within: duration(
+    `How long the proof may take to show the fault, and its end. Default: ${DEFAULT_WITHIN_MS / 1000} s. Each command may take this long, and at least 30 s.`,
+  ).optional(),
+  target: z
+    .enum(['one', 'leader', 'follower', 'minority', 'all'])
+    .optional()
+    .describe('The nodes that it affects. Default: `one` if `begin` has a placeholder, and otherwise `all`.'),
 });
 
 const fileSchema = z.strictObject({
-  name: z.string({ error: expectedName }).regex(namePattern, { error: expectedName }),
-  nodes: z.record(z.string(), address, { error: 'expected a map from the names of nodes to their addresses' }).optional(),
-  endpoint: address.optional(),
-  statusPort: z.int().min(1).max(PORT_MAX).optional(),
-  exec: command.optional(),
-  identity: command.optional(),
-  pid: command.optional(),
-  kill: command.optional(),
-  start: command.optional(),
-  logs: command.optional(),
-  reset: command.optional(),
-  faults: z.record(z.string(), faultSchema).optional(),
-  moduleFaults: z.array(z.string()).optional(),
+  name: z
+    .string({ error: expectedName })
+    .regex(namePattern, { error: expectedName })
+    .describe("What the target's mark of consent must say."),
+  nodes: z
+    .record(z.string(), address, { error: 'expected a map from the names of nodes to their addresses' })
+    .optional()
+    .describe("The address of each node for clients, like `{ n1: 'db1.test:2379' }`. They replace the `nodes` of a suite."),
+  endpoint: address
+    .optional()
+    .describe('Instead of `nodes`: one address in front of nodes that you cannot name, like a load balancer. Results call it `endpoint`.'),
+  statusPort: z
+    .int()
+    .min(1)
+    .max(PORT_MAX)
+    .optional()
+    .describe('The port that answers the probes `status` and `ready`, if it is not that of clients.'),
+  exec: command
+    .optional()
+    .describe('Runs its further arguments on the host of a node, and passes standard input on, like `ssh {host}`. It enables partitions.'),
+  identity: command.optional().describe('Prints the mark of consent. Required without `exec`.'),
+  pid: command
+    .optional()
+    .describe("Prints the pid of the node's process, or nothing if it is down. It enables pauses, and a finding if a node ends by itself."),
+  kill: command.optional().describe('Ends that process. Default: SIGKILL to the process and its descendants.'),
+  start: command
+    .optional()
+    .describe(
+      'Brings a killed node back, which enables kills. It must return within 2 minutes, be harmless if the node runs already, and redirect the output of a daemon.',
+    ),
+  logs: command
+    .optional()
+    .describe(
+      "Follows the node's log from its end, like `tail -n 0 -F /var/log/db.log`, which enables `logPatterns`. A host cuts the lines at 4,000 bytes.",
+    ),
+  reset: command
+    .optional()
+    .describe(
+      'Empties the data before each run and `doctor`, for a workload that cannot have keys of its own. The run is refused if its first keys still hold data.',
+    ),
+  faults: z.record(z.string(), faultSchema).optional().describe('Faults that are commands, by name.'),
+  moduleFaults: z
+    .array(z.string())
+    .optional()
+    .describe("The names of the module's own faults that may run, like `[compaction]`. No others do."),
 });
 
 type AttachFile = z.infer<typeof fileSchema>;
 type FileFault = z.infer<typeof faultSchema>;
+
+/** For docs/reference/attach-file.md. */
+export function attachJsonSchema(): Record<string, unknown> {
+  return z.toJSONSchema(fileSchema, { target: 'draft-7', io: 'input' });
+}
 
 /** Throws bad input with the place of each mistake. */
 export function readAttachFile(file: string): Attachment {

@@ -4,7 +4,7 @@
  * line and column, the expected and the actual value, and the name that was probably meant.
  */
 
-export { readAttachFile } from './attach-file.ts';
+export { attachJsonSchema, readAttachFile } from './attach-file.ts';
 export { defaultRatios } from './build-entry.ts';
 export { reservedNames } from './check-steps.ts';
 export { isPlanFile, nestingProblem, readInputFile, readInputText } from './input-file.ts';

@@ -1,4 +1,4 @@
-/** The description of a system with services, as a YAML file or a module gives it. docs/guides/applications.md explains each field. */
+/** The description of a system with services, as a YAML file or a module gives it. src/application/schema.ts describes each key. */
 import type {
   ContainerEnding,
   ContainerNaming,

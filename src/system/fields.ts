@@ -40,7 +40,7 @@ export interface Field<Value = unknown> {
   readonly schema: Schema;
   /** Default: that of its group, in `scopeOfGroup`. */
   readonly scope?: Scope;
-  /** Its form in a YAML system, and one line about it for editors. Absent: only a module can give it. */
+  /** Its form in a YAML system, and its description for editors and for docs/reference/system-file.md. Absent: only a module can give it. */
   readonly yaml?: { readonly form: YamlForm; readonly about: string };
   readonly default?: Value;
   /** Turns the short forms that a description may use into the full one. */
@@ -113,7 +113,7 @@ type Table = {
 export const fieldGroups: Table = {
   identity: {
     name: { schema: aName },
-    description: { schema: aString, ...yaml('sentence', 'One sentence') },
+    description: { schema: aString, ...yaml('sentence', 'One sentence for `faultline list`.') },
     config: { schema: jsonMap('a map of JSON values'), default: {} },
   },
   nodes: {
@@ -130,7 +130,7 @@ export const fieldGroups: Table = {
           });
       },
     },
-    setUp: { ...hook(), settings: completeLaunch, ...yaml('command', 'Runs on each node before its first start') },
+    setUp: { ...hook(), settings: completeLaunch, ...yaml('command', 'A command that each node runs before its first start.') },
     bootstrap: hook(),
     prepare: hook(),
     ports: {
@@ -138,33 +138,45 @@ export const fieldGroups: Table = {
         'TCP ports by name, from 1 to 65535, at least { client, peer }',
         (value) => isPlainObject(value) && [value['client'], value['peer'], ...Object.values(value)].every(is.isPort),
       ),
-      ...yaml('ports', 'The fixed port of its clients, or { client, peer, ... }'),
+      ...yaml(
+        'ports',
+        'Its fixed port, or `{ client, peer, ... }`. The run then uses the world `namespaces`, and the node must listen on `{host}`.',
+      ),
     },
     image: {
       schema: that('the name of an image', (value) => isText(value) && value !== ''),
-      ...yaml('text', 'The container image that it runs, as skopeo or Docker names it'),
+      ...yaml('text', 'The container image that it runs, as skopeo or Docker names it.'),
     },
     aliases: { schema: listOf('a list of host names', isHostName) },
     hostname: { schema: that('a host name', isHostName) },
     address: {
       schema: that('an IPv4 address outside 127.0.0.0/8', (value) => isText(value) && isIPv4(value) && !/^(?:0|127)\./.test(value)),
     },
-    restart: { schema: is.oneOf(restarts), ...yaml(restarts, 'Whether it starts again if it ends by itself; default no') },
+    restart: {
+      schema: is.oneOf(restarts),
+      ...yaml(
+        restarts,
+        'Whether a program that ends by itself starts again, which is then no violation; `on-failure` leaves out exit code 0. Default: `no`.',
+      ),
+    },
     sidecars: { schema: is.withUniqueNames(names) },
     maxNodes: { schema: is.aCount },
     user: {
       schema: that('the name of a user', (value) => isText(value) && value !== ''),
-      ...yaml('text', 'Its user, if Faultline runs as root; or a user of its image'),
+      ...yaml('text', 'The user of its nodes if Faultline runs as root, or a user of its image.'),
     },
     readyTimeout: {
       schema: that("a duration like '90s'", (value) => isText(value) || (Number.isFinite(value) && Number(value) > 0)),
-      ...yaml('duration', 'How long a node may take to start; default 20s'),
+      ...yaml('duration', 'How long a node may take to start. Default: 20 s, and at least 60 s for an image without `use`.'),
     },
-    stopSignal: { schema: is.oneOf(stopSignals), ...yaml(stopSignals, 'Ends a node in an orderly way; default SIGTERM') },
+    stopSignal: {
+      schema: is.oneOf(stopSignals),
+      ...yaml(stopSignals, 'The signal that stops a node gracefully. Default: that of its image or of `use`, or else SIGTERM.'),
+    },
     publicEnv: nameList,
     version: { ...returning(answers.command()), settings: 0 },
     access: { schema: aFunction, settings: 0 },
-    fileSystem: { schema: is.oneOf(fileSystems), ...yaml(fileSystems, 'The rules for what a power cut keeps of its files') },
+    fileSystem: { schema: is.oneOf(fileSystems), ...yaml(fileSystems, 'The rules for what a power cut keeps of its files.') },
     notesDurable: flag,
     framed: flag,
     stdio: {
@@ -176,7 +188,10 @@ export const fieldGroups: Table = {
   clients: {
     client: { schema: aFunction, settings: completeContext, guard: (open, guard, _name, { errors }) => guardClients(open, guard, errors) },
     transport: { schema: is.oneOf(['http', 'stream']) },
-    url: { schema: aString, ...yaml('text', 'What others get as {NAME.url}; default http://{address}') },
+    url: {
+      schema: aString,
+      ...yaml('text', 'What other services get as `{NAME.url}`. Default: that of `use` or `speaks`, or else `http://{address}`.'),
+    },
     driver: {
       schema: is.shape(
         'a driver',
@@ -194,12 +209,25 @@ export const fieldGroups: Table = {
     singleAttempt: flag,
   },
   probes: {
-    status: { ...probe, default: { method: 'GET', path: '/status' }, ...yaml('probe', 'What `converged` compares; default: `ready`') },
-    ready: { ...probe, ...yaml('probe', 'Whether a node can serve; default: its port accepts connections') },
+    status: {
+      ...probe,
+      default: { method: 'GET', path: '/status' },
+      ...yaml('probe', 'A probe like `ready`, whose answer `converged` compares. Default: that of `use` or `speaks`, or else `ready`.'),
+    },
+    ready: {
+      ...probe,
+      ...yaml(
+        'probe',
+        'Shows that a node can serve: a path that must answer with 2xx, `{ command }`, or `{ exec }` for a command in its container. Default: the probe of `status`, `use` or `speaks`, the health check of its image, or else an open port.',
+      ),
+    },
     converged: {
       ...reading(trueOrFalse, false),
       default: sameStatus(),
-      ...yaml('field names', 'The fields of the status that must be equal on all nodes after the faults'),
+      ...yaml(
+        'field names',
+        'The fields of the status that must be equal on all nodes after the faults. Without this key or `use`, statuses are not compared.',
+      ),
     },
     comparesAll: flag,
     describeStatus: returning(aString, ''),
@@ -210,7 +238,10 @@ export const fieldGroups: Table = {
     ),
   },
   promises: {
-    whoServes: { ...promising(1, answers.groupsOf, []), ...yaml('quorum', 'How many of its nodes it needs to serve; default all') },
+    whoServes: {
+      ...promising(1, answers.groupsOf, []),
+      ...yaml('quorum', 'How many of its nodes it needs in order to serve. Default: that of `use`, or else `all`.'),
+    },
     tolerates: promising(1, trueOrFalse, true),
     timing: promising(0, answers.timing, defaultTiming),
     consistency: promising(0, is.oneOf(consistencyLevels)),
@@ -227,7 +258,7 @@ export const fieldGroups: Table = {
     sometimes: { schema: listOf('a list of names of 1 to 200 characters', isAssertionName) },
     logPatterns: {
       schema: listOf('a list of regular expressions like /PANIC:/, none of which matches an empty line', isLinePattern),
-      ...yaml('patterns', 'Regular expressions for lines of its log that are violations'),
+      ...yaml('patterns', "Regular expressions without slashes, like `['PANIC:']`. A line of its log that matches one is a violation."),
     },
     snapshotPattern: { schema: that('a regular expression like /applied snapshot/, which matches no empty line', isLinePattern) },
     describeFrame: {
@@ -263,8 +294,14 @@ export const fieldGroups: Table = {
         Object.fromEntries(Object.entries(faults).map(([kind, fault]) => [kind, answers.checkedFault(fault, kind, guard)])),
       isUsedForPlans: true,
     },
-    defaultFaults: { ...nameList, ...yaml('texts', 'The faults of a run without a suite; default reset, kill, pause, partition-isolate') },
-    durable: { ...flag, ...yaml('flag', 'Each replicated service keeps its writes when all its nodes are killed at once; default false') },
+    defaultFaults: {
+      ...nameList,
+      ...yaml('texts', 'The faults of a run without a suite. Default: `reset`, `kill`, `pause` and `partition-isolate`.'),
+    },
+    durable: {
+      ...flag,
+      ...yaml('flag', 'Whether each replicated service keeps its writes when all its nodes are killed at once. Default: `false`.'),
+    },
     durableIf: promising(0, trueOrFalse, false),
     scenarios: { schema: is.withUniqueNames(z.array(is.scenario, 'a list of scenarios')) },
     plans: {

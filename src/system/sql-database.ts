@@ -30,6 +30,7 @@ import { hasUsualTable, type IsolationLevel, isolationLevels, type SqlDialect, s
 import { isPlainObject, missingFunctions, shown } from './values.ts';
 
 export interface SqlDatabaseOptions<Connection> {
+  /** `postgresql`, `mysql`, or your own statements: `{ ...sqlDialects.postgresql, append: '...' }`. The type `SqlDialect` describes them. */
   readonly dialect: keyof typeof sqlDialects | SqlDialect;
   /** Opens one connection. It must not be a pool, and must neither reconnect nor repeat a statement by itself. */
   open(address: Address, node: NodeId): Promise<Connection>;
@@ -69,7 +70,6 @@ export type SqlDatabase = Required<
 
 const TABLE_POLL_MS = 50;
 
-/** Without a pause between its statements, a transaction on loopback is so short that it rarely overlaps another one. */
 const defaultSettings = { isolation: 'serializable', statementPauseMs: 5 } as const;
 
 /** Returns most of a system: `defineSystem({ name, launch, ...sqlDatabase({ ... }) })`. On real processes only. */
@@ -168,7 +168,9 @@ function checkedDialect(options: Pick<SqlDatabaseOptions<unknown>, 'dialect' | '
 }
 
 interface Settings {
+  /** What clients ask for: `read-uncommitted`, `read-committed`, `repeatable-read` or `serializable`. */
   readonly isolation: IsolationLevel;
+  /** A pause after each step. Without it, a transaction on loopback is so short that it rarely overlaps another one. */
   readonly statementPauseMs: number;
 }
 

@@ -13,13 +13,15 @@ import { watchClient } from './watch.ts';
 import { lease } from './workloads.ts';
 
 interface EtcdConfig {
-  /** The program: a path, or a name that is searched in PATH. */
+  /** The program, as a path or a name in PATH: version 3.4 or newer (Debian: `etcd-server`). 3.4.16 and 3.4.23 are tested. */
   readonly binary: string;
+  /** `--heartbeat-interval`. A single node gets a shorter one, unless you change this or `electionMs`. */
   readonly heartbeatMs: number;
+  /** `--election-timeout`. */
   readonly electionMs: number;
-  /** A node then answers reads from what it has stored, which may be old. */
+  /** Whether a node answers reads from its own copy, which may be stale. */
   readonly serializableReads: boolean;
-  /** After how many changes a node writes a snapshot. */
+  /** `--snapshot-count`: after how many changes a node writes a snapshot. */
   readonly snapshotCount: number;
 }
 

@@ -6,7 +6,7 @@ import type { Configured } from '../../../src/system/index.ts';
 import * as mariadb from '../mariadb/system.ts';
 
 interface GaleraConfig extends mariadb.MariadbConfig {
-  /** The path of the Galera library. */
+  /** The path of the Galera library (Debian: `galera-4`). State transfers also need `rsync`. */
   readonly provider: string;
 }
 

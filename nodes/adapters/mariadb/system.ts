@@ -8,7 +8,7 @@ import { asService } from './driver.ts';
 export { asService };
 
 export interface MariadbConfig {
-  /** The program: a path, or a name that is searched in PATH and in /usr/sbin. */
+  /** The program, as a path or a name in PATH or /usr/sbin (Debian: `mariadb-server`). */
   readonly binary: string;
   /** `innodb_snapshot_isolation`: a transaction is rolled back if it writes a row that has changed since its snapshot. */
   readonly snapshotIsolation: boolean;

@@ -4,14 +4,21 @@ import type { Configured } from '../../../src/system/index.ts';
 import { replicaSet } from './driver.ts';
 
 export const defaultConfig = {
+  /** The program, as a path or a name in PATH (conda-forge: `mongodb`). Version 8.3 is tested; the driver does not support 4.2. */
   binary: 'mongod',
+  /** The `w` of every write: `majority`, or a number of nodes. */
   writeConcern: 'majority',
+  /** `heartbeatIntervalMillis` of the replica set. */
   heartbeatMs: 500,
+  /** `electionTimeoutMillis` of the replica set. */
   electionMs: 2000,
-  // For these thresholds, 0 leaves the server's default.
+  /** `syncdelay`: the time between checkpoints. For this setting and the next three, 0 leaves the server's default. */
   checkpointSeconds: 0,
+  /** `replBatchLimitOperations`: how many operations a secondary applies at once. */
   batchOperations: 0,
+  /** `collectionClonerBatchSize`: how many documents an initial sync copies at once. */
   cloneBatchDocuments: 0,
+  /** `maxNumberOfTransactionOperationsInSingleOplogEntry`: a transaction with more writes takes several entries. */
   oplogEntryOperations: 0,
 };
 

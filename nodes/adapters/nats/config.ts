@@ -5,11 +5,14 @@ import type { LaunchCommand, NodeLaunch } from '../../../src/core/index.ts';
 import type { Configured } from '../../../src/system/index.ts';
 
 export interface NatsConfig {
-  /** The program: a path, or a name that is searched in PATH. */
+  /** The program, as a path or a name in PATH: version 2.9 or newer. */
   readonly binary: string;
-  /** Any replica then answers the read of a key. Otherwise only a leader does, which may still be a deposed one. */
+  /** Whether any replica answers the read of a key. Otherwise only a leader does, which may still be a deposed one. */
   readonly directReads: boolean;
-  /** `max_outstanding_catchup`: how much a leader sends after a snapshot until it waits for the follower. 0 keeps the default. */
+  /**
+   * `max_outstanding_catchup`: how much a leader sends after a snapshot until it waits for the follower. 0 keeps the server's default, and
+   * your own `--node-arg=--config=FILE` replaces the setting.
+   */
   readonly catchUpWindowBytes: number;
 }
 

@@ -30,13 +30,13 @@ import { readClusterLog } from './cluster-log.ts';
 import { plans } from './plans.ts';
 
 interface OvsdbConfig {
-  /** The program: a name that is searched in PATH, or a path. Then `ovsdb-tool` must be in the same folder. */
+  /** The program, version 2.16 or newer: a name in PATH, or a path with `ovsdb-tool` in the same folder. */
   readonly binary: string;
   /** How long nodes wait for their leader until they elect another one. They add up to a second at random. */
   readonly electionMs: number;
-  /** The leader then answers reads from its own copy, without asking the others. Its manual says that such reads are always fresh. */
+  /** Whether the leader answers reads from its own copy, without asking the others. Its manual says that such reads are always fresh. */
   readonly leaderReads: boolean;
-  /** Clients then use the leader alone, as those of OVN do. Transactions that reach another node often have to begin again. */
+  /** Whether clients use only the leader, as those of OVN do. Transactions that reach another node often have to begin again. */
   readonly leaderOnly: boolean;
 }
 

@@ -13,14 +13,18 @@ import {
 import type { Configured } from '../../../src/system/index.ts';
 
 export interface PostgresConfig {
-  /** The program `postgres`. `initdb` and `pg_basebackup` must be in the same folder. */
+  /**
+   * The program, version 12 or newer (Debian: `postgresql`), with `initdb` and `pg_basebackup` in the same folder. A name is searched in PATH
+   * and in the version folders of Debian and Red Hat.
+   */
   readonly binary: string;
-  /** `on`: a commit waits for the disks of the primary and of one standby. `local`: only for the primary's. `off`: for none. */
+  /** `synchronous_commit`. With `on`, a commit waits for the disks of the primary and of one standby, with `local` only for the first. */
   readonly synchronousCommit: 'on' | 'remote_apply' | 'remote_write' | 'local' | 'off';
-  /** Every other connection commits with `synchronous_commit=local`, as applications do for less important writes. */
+  /** Whether about half of the connections commit with `synchronous_commit=local`, as applications do for less important writes. */
   readonly mixedCommits: boolean;
+  /** PostgreSQL's `fsync`. */
   readonly fsync: boolean;
-  /** Standbys then answer reads, which may be stale. */
+  /** Whether standbys answer reads, which may be stale. Transactions then need an isolation level below `serializable`. */
   readonly readsFromStandbys: boolean;
   /** How long a failover leaves the primary partitioned before it kills it. */
   readonly failoverDelayMs: number;

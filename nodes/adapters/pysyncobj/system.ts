@@ -5,7 +5,7 @@ import { defineSystem, error, httpClient, majority, ok, sameStatus } from '../..
 interface PySyncObjConfig {
   /** The interpreter that has the package `pysyncobj`. */
   readonly python: string;
-  /** Nodes then answer reads from their own copies, which may be old. */
+  /** Whether nodes answer reads from their own copies, which may be stale. */
   readonly localReads: boolean;
 }
 

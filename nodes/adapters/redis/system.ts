@@ -27,7 +27,7 @@ import { carryOutOnList } from './commands.ts';
 import { connect, driver } from './driver.ts';
 
 interface RedisConfig {
-  /** The program: a path, or a name that is searched in PATH. */
+  /** The program, as a path or a name in PATH: version 6.2 or newer (Debian: `redis-server`), or Valkey's server. */
   readonly binary: string;
   /** When a write reaches the disk: `always` before it is acknowledged, `everysec` up to a second later. */
   readonly appendfsync: 'always' | 'everysec' | 'no';
@@ -35,7 +35,7 @@ interface RedisConfig {
   readonly downAfterMs: number;
   /** How many replicas must have a write before it counts as acknowledged (the command WAIT). */
   readonly waitForReplicas: number;
-  /** Replicas then answer reads, which may be old. */
+  /** Whether replicas answer reads, which may be stale. */
   readonly readsFromReplicas: boolean;
 }
 

@@ -7,12 +7,15 @@ import type { Configured } from '../../../src/system/index.ts';
 import { SESSION_TIMEOUT_MS } from './session.ts';
 
 export const defaultConfig = {
+  /** The Java runtime, to which `--node-arg=-Dzookeeper.forceSync=no` would pass an option. */
   binary: 'java',
-  /** ZooKeeper with its libraries, and a logger. */
+  /** ZooKeeper with its libraries, and a logger (Debian: `zookeeper`). Version 3.8 is tested. */
   classPath: '/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar',
+  /** `tickTime`, the unit of ZooKeeper's timeouts. */
   tickMs: 200,
+  /** What a client sends before each read: `write`, `sync` or `nothing`. ZooKeeper promises a linearizable read only after a write. */
   beforeReads: 'write',
-  /** After at most so many transactions, a server writes a snapshot and begins a new log file. */
+  /** `snapCount`: after at most so many transactions, a server writes a snapshot and begins a new log file. */
   snapshotCount: 100_000,
 };
 
