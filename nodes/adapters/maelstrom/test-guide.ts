@@ -6,7 +6,31 @@ import { makeFolder, patternOf, runBuilt, runCli } from '../../../test/e2e/suppo
 
 export const page: string = readFileSync(new URL('../../../docs/guides/maelstrom.md', import.meta.url), 'utf8');
 
-export const steps = [...page.matchAll(/```console\n\$ npx faultline (.+)\n([^`]+)```/g)].map(([, command = '', shown = '']) => ({
+const stepsOfPage = [...page.matchAll(/```console\n\$ npx faultline (.+)\n([^`]+)```/g)].map(([, command = '', shown = '']) => ({
+  command,
+  shown,
+}));
+
+/** Runs of the examples that the page does not show. The first has the limits of the Gossip Glomers challenge 3d. */
+const furtherSteps = [
+  {
+    command:
+      'maelstrom test -w broadcast --bin maelstrom/broadcast.mjs --node-count 25 --time-limit 20 --rate 100 --latency 100 --max serverMessagesPerOp=30 --max stableLatencyMedianMs=400 --max stableLatencyMaxMs=600 --world simulated --seed 1',
+    shown: 'PASS  ...\n...\nEverything looks good!\n',
+  },
+  {
+    command:
+      'maelstrom test -w lin-kv --bin maelstrom/lin-kv.mjs --concurrency 2n --rate 30 --time-limit 60 --nemesis partition,partition-one-way,pause,drop,duplicate,reorder --world simulated --seed 1',
+    shown: 'PASS  Linearizable under ...\n...\nEverything looks good!\n',
+  },
+  {
+    command:
+      'maelstrom test -w lin-kv --bin maelstrom/lin-kv.mjs --node-count 3 --rate 30 --time-limit 20 --nemesis power-cut-all --world simulated --seed 1',
+    shown: 'VIOLATION  Stale read or lost write: ... missed an acknowledged write, after all 3 nodes lost power\n...\nAnalysis invalid!\n',
+  },
+];
+
+export const steps = [...stepsOfPage, ...furtherSteps].map(({ command, shown }) => ({
   command,
   shown,
   isReal: command.startsWith('maelstrom test') && !command.includes('--world simulated'),

@@ -65,15 +65,25 @@ describe('faultline check FILE --model rw-register', () => {
   const checkFile = (name: string, ...more: string[]) =>
     runCli(folder.path, 'check', name, '--model', 'rw-register', '--consistency', 'snapshot-isolation', ...more);
 
-  it('prints the cases that the manual shows, and calls nothing allowed', async () => {
+  it('prints a case for each order of two writes, and calls nothing allowed', async () => {
     const { code, stdout } = await checkFile(saved('conflict.jsonl', lines(steps)));
     expect([code, stdout.includes('allowed')]).toEqual([1, false]);
     const finding = stdout
       .split('\n')
       .slice(2, 12)
       .map((line) => line.slice(9));
-    expect(finding.at(-1)).toContain('Every order');
-    expect(readFileSync(new URL('../../../docs/guides/transactions.md', import.meta.url), 'utf8')).toContain(finding.join('\n'));
+    expect(finding).toEqual([
+      'Write conflict (G-single-item): a transaction overwrote one whose writes it had missed',
+      '  T0 (process 0, line 3): read b = nil; write a = 1; write c = 1',
+      '  T1 (process 1, line 4): read a = nil; write b = 2; write c = 2',
+      '  Case 1: Suppose that T0 wrote c before T1 did. Then this is a cycle:',
+      "  1. T0 -ww-> T1: T0 wrote c = 1, and T1's write of 2 is newer in this case.",
+      "  2. T1 -rw-> T0: T1 read a = nil, and so missed T0's write of 1.",
+      '  Case 2: Otherwise, T1 wrote c before T0 did. Then this is a cycle:',
+      "  3. T0 -rw-> T1: T0 read b = nil, and so missed T1's write of 2.",
+      "  4. T1 -ww-> T0: T1 wrote c = 2, and T0's write of 1 is newer in this case.",
+      '  Every order of these writes gives a cycle that the level forbids.',
+    ]);
   });
 
   it('is inconclusive at its memory limit, unless that is accepted', async () => {
