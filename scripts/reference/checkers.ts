@@ -6,7 +6,7 @@ import { aboutText, code, limitsAndSources, page, table } from './markdown.ts';
 export function checkersPage(): string {
   return page(
     'Checkers',
-    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`. A check that [a limit of time or memory](../limits.md#verdicts) leaves undecided is `unknown`. `valid` says nothing about a rule that was never evaluated. `npx faultline check results/latest` checks a run again, and `npx faultline list NAME` says more about a checker.',
+    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`. A check that [a limit of time or memory](../limits.md#bounds) leaves undecided is `unknown`. `valid` says nothing about a rule that was never evaluated. `npx faultline check results/latest` checks a run again, and `npx faultline list NAME` says more about a checker.',
     'A run uses the checkers of its workload and its system, or those in the suite (`checkers: [...]`) or in `--checkers`.',
     '## By name',
     ...[...checkers.values()].map(describeChecker),
