@@ -54,7 +54,9 @@ function least(path, model) {
 }
 
 function convert(from, to, form) {
-  const [input, output, bytes] = [openSync(from), openSync(to, 'w'), Buffer.alloc(2 ** 20)];
+  const input = openSync(from);
+  const output = openSync(to, 'w');
+  const bytes = Buffer.alloc(2 ** 20);
   let rest = '';
   for (let count = readSync(input, bytes); count > 0; count = readSync(input, bytes)) {
     const lines = (rest + bytes.toString('utf8', 0, count)).split('\n');
@@ -114,7 +116,8 @@ function* transactions(draw, count, write) {
 function* bank(draw, count) {
   const balances = new Array(8).fill(1000);
   for (let i = 0; i < count; i += 1) {
-    const [from, to] = [draw(8), draw(8)];
+    const from = draw(8);
+    const to = draw(8);
     const amount = Math.min(balances[from], 1 + draw(5));
     if (draw(2) === 0) {
       yield { f: 'read', value: null, answer: { ...balances } };

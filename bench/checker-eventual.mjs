@@ -27,7 +27,8 @@ export function printEventual(folder, count, isChosen) {
   if (rows.length === 0) return;
   console.log(`\n${count.toLocaleString('en')} operations from a file of JSON lines; CPU seconds\n`);
   console.log('| model | history | file | only parsing | check | ratio (goal: 3) | memory | verdict |\n|---|---|---|---|---|---|---|---|');
-  const [seconds, limited] = [{}, []];
+  const seconds = {};
+  const limited = [];
   for (const [id, model, what, operationsOf, expected = 'valid'] of rows) {
     const path = join(folder, 'eventual.jsonl');
     writeOperations(path, operationsOf(seededDraw()));
@@ -58,7 +59,10 @@ export function seededDraw() {
 export function writeOperations(path, operations) {
   const file = openSync(path, 'w');
   const open = [];
-  let [index, turn, text, isFinal] = [0, 0, '', false];
+  let index = 0;
+  let turn = 0;
+  let text = '';
+  let isFinal = false;
   const emit = ({ process, f, key, final }, type, value) => {
     const event = { index, time: index * 50_000, process, type, f, key, value, node: `n${process % nodes}`, final };
     text += `${JSON.stringify(event).replace(/"(\d+)n"/, '$1')}\n`;
@@ -89,7 +93,8 @@ export function* manySets(draw, count, oneLostIn = 0, lag = 8) {
   const sets = [];
   for (let i = 0; i < count; i += 1) {
     if (i % 100 === 0) sets.push([]);
-    const [key, elements] = [`k${sets.length - 1}`, sets.at(-1)];
+    const key = `k${sets.length - 1}`;
+    const elements = sets.at(-1);
     if (draw(2) === 0) yield { f: 'read', key, value: null, answer: elements.slice(0, Math.max(0, elements.length - draw(lag))) };
     else {
       if (oneLostIn === 0 || draw(oneLostIn) > 0) elements.push(i);
@@ -138,7 +143,8 @@ export function* ids(count) {
 }
 
 export function* queue(draw, count) {
-  let [enqueued, dequeued] = [0, 0];
+  let enqueued = 0;
+  let dequeued = 0;
   const dequeue = () => ({ f: 'dequeue', value: null, answer: dequeued < enqueued ? dequeued++ : null });
   for (let i = 0; i < count; i += 1) yield draw(2) === 0 ? { f: 'enqueue', value: enqueued++ } : dequeue();
   while (dequeued < enqueued) yield { ...dequeue(), final: true };
@@ -177,10 +183,13 @@ export function* logs(draw, count) {
 
 /** One watcher reads 20 changes at a time. It falls behind each compaction, and resumes from a snapshot, so nobody sees some changes. */
 export function* watches(draw, count) {
-  const [changes, state] = [[], new Map()];
-  let [from, compacted] = [1, 0];
+  const changes = [];
+  const state = new Map();
+  let from = 1;
+  let compacted = 0;
   const watch = (most) => {
-    const [value, events] = [{ from }, changes.slice(from - 1, from - 1 + most)];
+    const value = { from };
+    const events = changes.slice(from - 1, from - 1 + most);
     from += events.length;
     return { f: 'watch', value, answer: { events } };
   };
@@ -194,7 +203,9 @@ export function* watches(draw, count) {
       yield { f: 'compact', value: compacted };
     } else if (draw(40) === 0) yield watch(20);
     else {
-      const [key, value, type] = [`k${draw(100)}`, draw(3) === 0 ? null : i, draw(50) === 0 ? 'info' : 'ok'];
+      const key = `k${draw(100)}`;
+      const value = draw(3) === 0 ? null : i;
+      const type = draw(50) === 0 ? 'info' : 'ok';
       const hasEffect = (type === 'ok' || draw(2) === 0) && (value !== null || state.has(key));
       if (hasEffect) changes.push([changes.length + 1, key, value]);
       if (hasEffect && value === null) state.delete(key);

@@ -31,7 +31,10 @@ export function hardHistory(shape) {
     const share = (i + 0.5) / unknown;
     unknownAt.add(Math.floor(operations * (where === 'start' ? share * 0.1 : where === 'end' ? 0.9 + share * 0.08 : share)));
   }
-  let [invoked, left, nextProcess, unknownDue] = [0, operations, clients, 0];
+  let invoked = 0;
+  let left = operations;
+  let nextProcess = clients;
+  let unknownDue = 0;
   let isLost = false;
   const emit = (process, type, call, value) => {
     const key = keys === 0 ? {} : { key: `k${call.key}` };

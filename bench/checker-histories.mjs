@@ -19,7 +19,12 @@ export function registerHistory({ operations, clients, values = 0, unknown = 0, 
   const unknownEvery = unknown === 0 ? 0 : Math.floor(operations / unknown);
   const brokenAt = broken === 'early' || broken === 'stale' ? Math.floor(operations * 0.9) : -1;
   let first = null;
-  let [state, invoked, left, nextProcess, unknownLeft, dueUnknown] = [null, 0, operations, clients, unknown, 0];
+  let state = null;
+  let invoked = 0;
+  let left = operations;
+  let nextProcess = clients;
+  let unknownLeft = unknown;
+  let dueUnknown = 0;
   while (left > 0) {
     const client = Math.floor(random() * clients);
     const call = open[client];
@@ -50,7 +55,8 @@ export function registerHistory({ operations, clients, values = 0, unknown = 0, 
       continue;
     }
     if (call.isWrite && dueUnknown > 0 && unknownLeft > 0) {
-      [dueUnknown, unknownLeft] = [dueUnknown - 1, unknownLeft - 1];
+      dueUnknown = dueUnknown - 1;
+      unknownLeft = unknownLeft - 1;
       emit(process, 'info', 'write', call.value);
       processes[client] = nextProcess;
       nextProcess += 1;

@@ -21,7 +21,8 @@ export function textHistory({ operations = 1900, clients = 50, keys = 10, rounds
   function runRound(count, cleanShare) {
     const open = new Array(clients).fill(undefined);
     const counts = new Array(clients).fill(0);
-    let [invoked, left] = [0, count];
+    let invoked = 0;
+    let left = count;
     while (left > 0) {
       const process = below(clients);
       const call = open[process];

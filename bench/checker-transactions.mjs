@@ -39,7 +39,8 @@ export function printTransactions(folder, count, isChosen) {
   console.log(
     '| history | file | only parsing | check | ratio (goal: 3) | memory (goal: 1000 MB) | first anomaly |\n|---|---|---|---|---|---|---|',
   );
-  const [seconds, limited] = [{}, []];
+  const seconds = {};
+  const limited = [];
   for (const [id, what, shape] of rows) {
     const path = join(folder, 'transactions.jsonl');
     writeHistory(path, { count, clients: 10, store: 'serial', ...shape });
@@ -142,7 +143,10 @@ export function megabytes(bytes) {
 /** Transactions have 1 to 4 steps, and their appends take effect at their completion. `store` decides what their reads see. */
 export function writeHistory(path, { count, clients, store, hasTexts = false }) {
   const draw = draws(1);
-  let [keyCount, index, invoked, text] = [0, 0, 0, ''];
+  let keyCount = 0;
+  let index = 0;
+  let invoked = 0;
+  let text = '';
   const newKey = () => ({ name: hasTexts ? `k${keyCount++}` : keyCount++, drawn: 0, list: [], commits: [] });
   const keys = Array.from({ length: liveKeys }, newKey);
   const file = openSync(path, 'w');
@@ -218,8 +222,12 @@ export function registerHistory({ count, clients = 10, keyCount = liveKeys, lag 
   const { hasSnapshots, writersLag, isBlind, isPlanted, isConcatenated } = shape;
   const draw = draws(seed);
   const versions = Array.from({ length: keyCount }, () => [{ commit: 0, value: null }]);
-  const [events, open] = [[], new Map()];
-  let [invoked, commits, written, mustPlant] = [0, 0, 0, isPlanted];
+  const events = [];
+  const open = new Map();
+  let invoked = 0;
+  let commits = 0;
+  let written = 0;
+  let mustPlant = isPlanted;
   const emit = (process, type, steps) => {
     const value = steps.map(([f, key, known]) => [f, key, f === 'r' && type !== 'ok' ? null : known]);
     events.push({ process, type, f: 'txn', value });

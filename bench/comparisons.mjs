@@ -38,7 +38,11 @@ const commits = {
       [false, true].map((replicated) => [
         `${replicated ? 'replicated' : 'alone'}-${seconds}`,
         {
-          ...{ system: 'two-phase-commit', workload: 'transfers', rate: 100, concurrency: 6, config: { replicated } },
+          system: 'two-phase-commit',
+          workload: 'transfers',
+          rate: 100,
+          concurrency: 6,
+          config: { replicated },
           nemesis: { schedule: [{ kind: 'kill', target: 'coordinator', at: '2s', for: `${seconds}s` }] },
         },
       ]),
@@ -156,7 +160,10 @@ function holders(history) {
 
 /** A chart with one line for a coordinator alone, and one for a replicated one. */
 function draw(waits) {
-  const [width, height, left, bottom] = [560, 300, 60, 50];
+  const width = 560;
+  const height = 300;
+  const left = 60;
+  const bottom = 50;
   const mostS = Math.max(...waits.map(({ waitedS }) => waitedS), 1);
   const x = (seconds) => left + (seconds / 8) * (width - left - 30);
   const y = (waitedS) => height - bottom - (waitedS / mostS) * (height - bottom - 30);

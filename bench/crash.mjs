@@ -59,7 +59,8 @@ function measureStates() {
   }));
   const of = (figure) => median(measured.map(figure));
   for (const size of ['short', 'long']) {
-    const [{ operations, states }, stateMs] = [measured[0][size], of((round) => round[size].stateMs)];
+    const { operations, states } = measured[0][size];
+    const stateMs = of((round) => round[size].stateMs);
     echo(
       `${operations} operations, ${states} states: ${stateMs.toFixed(1)} ms for a state, ${of((round) => round[size].ms).toFixed(0)} ms in all`,
     );
@@ -71,7 +72,8 @@ function measureStates() {
 }
 
 function measure(count, shards) {
-  const [all, one] = [search(count, `1/${shards}`), search(count, '1/1000')];
+  const all = search(count, `1/${shards}`);
+  const one = search(count, '1/1000');
   return { ...all, stateMs: (all.ms - one.ms) / (all.states - one.states) };
 }
 

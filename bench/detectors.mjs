@@ -63,7 +63,11 @@ function measure(name) {
 
 /** A chart with one line for each detector. Both axes are logarithmic. */
 function draw(rows) {
-  const [width, height, left, top, bottom] = [720, 420, 70, 30, 60];
+  const width = 720;
+  const height = 420;
+  const left = 70;
+  const top = 30;
+  const bottom = 60;
   const x = scale(100, 3000, left, width - 20);
   const y = scale(0.1, 300, height - bottom, top);
   const at = ({ noticedMs, mistakes }) => [x(noticedMs), y(mistakes)].map((value) => value.toFixed(1)).join(',');

@@ -37,7 +37,11 @@ export async function measureEtcdWrites({ world, onFuse = false, seconds, concur
   const late = { kind: 'slow-disk', target: 'all', latency: '1ms', at: `${untilSeconds}s`, for: '200ms' };
   const { history } = await runSuite(
     {
-      ...{ system: 'etcd', nodes: 3, concurrency, rate: 0, timeLimit: `${untilSeconds + 0.3}s` },
+      system: 'etcd',
+      nodes: 3,
+      concurrency,
+      rate: 0,
+      timeLimit: `${untilSeconds + 0.3}s`,
       workload: { name: 'register', mix: { write: 100 } },
       nemesis: onFuse ? { schedule: [late] } : 'none',
     },

@@ -27,7 +27,8 @@ try {
   const names = argv.only?.split(',') ?? Object.keys(systems);
   const image = await buildImage(path.join(folder, 'oci'), 'all', { layers: [programLayer(names)] });
   for (const name of names) {
-    const [plain, withImage] = [systems[name](''), systems[name](`image: '${image}', `)];
+    const plain = systems[name]('');
+    const withImage = systems[name](`image: '${image}', `);
     measure(withImage);
     const pairs = Array.from({ length: rounds }, () => [measure(plain), measure(withImage)]);
     for (const what of ['set-up', 'command']) {
@@ -51,7 +52,8 @@ async function measureSpace() {
     measure(systems.busybox(`image: '${await buildImage(path.join(folder, 'oci'), `app${i}`, { layers: [base, own] })}', `));
     sizesKiB.push(Number.parseInt(spawnSync('du', ['-sk', env.XDG_CACHE_HOME]).stdout, 10));
   }
-  const [one, ten] = [sizesKiB[0], sizesKiB[9]];
+  const one = sizesKiB[0];
+  const ten = sizesKiB[9];
   echo(`cache: ${ten} KiB for ten images on one base, ${one} KiB for one: ${(ten / one).toFixed(2)}`);
 }
 

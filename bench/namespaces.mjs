@@ -45,7 +45,12 @@ function measureStart({ nodes, world }) {
     const { plan, system } = expandEntry(benchEntry({ nodes, concurrency: 1, safetyMs: 0 }), 1);
     const from = performance.now();
     const cluster = await promisify(createLocalCluster)({
-      ...{ runId: `bench-${process.pid}`, runFolder, system, nodes: plan.system.nodes, seed: 1, readyTimeoutMs: 120_000 },
+      runId: `bench-${process.pid}`,
+      runFolder,
+      system,
+      nodes: plan.system.nodes,
+      seed: 1,
+      readyTimeoutMs: 120_000,
       machines: world === 'namespaces' ? namespaceMachines(trafficOf(plan, system)) : undefined,
     });
     try {

@@ -68,7 +68,8 @@ function linesOf(file) {
 /** Successful operations of the time in which clients are busy, with their latencies. */
 function operationsOf(history) {
   const phase = (name) => history.find(({ f, value }) => f === 'phase' && value.name === name)?.time ?? 0;
-  const [from, until] = [phase('safety'), phase('heal')];
+  const from = phase('safety');
+  const until = phase('heal');
   const begun = new Map();
   const latenciesMs = [];
   for (const { process: client, type, time } of history) {

@@ -38,7 +38,8 @@ try {
 if (interrupted()) process.exitCode = 130;
 
 async function failover() {
-  const [leads, writes] = [[], []];
+  const leads = [];
+  const writes = [];
   await withCluster(async (cluster) => {
     for (let i = 0; i < times; i += 1) {
       const leader = await cluster.leader();
@@ -57,7 +58,8 @@ async function failover() {
 }
 
 async function transfer() {
-  const [asked, stopped] = [[], []];
+  const asked = [];
+  const stopped = [];
   await withCluster(async (cluster) => {
     for (let i = 0; i < times; i += 1) {
       const handOver = async () => (await cluster.ask(await cluster.leader(), 'POST', '/admin/transfer', {})).status === 200;

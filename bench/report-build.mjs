@@ -5,7 +5,8 @@ import { collectReport, renderReport } from '../dist/src/report/index.js';
 import { openRun } from '../dist/src/store/index.js';
 import { reportRun } from './report-run.mjs';
 
-const [operations, file] = [Number(process.argv[2]), process.argv[3]];
+const operations = Number(process.argv[2]);
+const file = process.argv[3];
 const trace = storeTraces(`${file}.run`);
 // The time to generate the history is subtracted.
 const generateMs = cpuMsOf(() => {

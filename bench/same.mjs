@@ -147,7 +147,8 @@ function compare(before, after) {
 
 function* differ(was, is, at = '') {
   if (Array.isArray(was) && Array.isArray(is) && Math.max(was.length, is.length) > ORDERED_ITEMS_MAX) {
-    const [removed, added] = [without(was, is), without(is, was)];
+    const removed = without(was, is);
+    const added = without(is, was);
     for (let i = 0; i < Math.max(removed.length, added.length); i += 1) yield { at: `${at}.${i}`, was: removed[i], is: added[i] };
   } else if (typeof was === 'object' && typeof is === 'object' && was !== null && is !== null) {
     for (const key of new Set([...Object.keys(was), ...Object.keys(is)]))

@@ -34,7 +34,9 @@ async function measureJoins(cluster) {
   echo('| --- | --- | --- | --- | --- | --- |');
   let sizes = await settledSizes(cluster, 1);
   for (let n = 2; n < groupCount; n += 1) {
-    const [before, after, joining] = [ringOf(n), ringOf(n + 1), `g${n + 1}`];
+    const before = ringOf(n);
+    const after = ringOf(n + 1);
+    const joining = `g${n + 1}`;
     const keyOf = (from, to) => keys.find((key) => before.ownerAt(positionOf(key)) === from && after.ownerAt(positionOf(key)) === to);
     const probed = [keyOf('g1', 'g1'), ...groupNames(n).map((source) => keyOf(source, joining))];
     const joined = succeed(cluster, 'POST', '/ring/join', { group: joining }).then(() => settledSizes(cluster, n));
@@ -108,7 +110,12 @@ function simulate(first, last = first) {
     ...[...randomFaultsWith().keys()].filter((name) => /^(partition(?!-with-clients)|kill|power-cut)/.test(name)),
   ];
   const entry = {
-    ...{ name: 'sharding', workload: { name: 'kv' }, load: {}, phases: {}, limits: {}, repeat: 1 },
+    name: 'sharding',
+    workload: { name: 'kv' },
+    load: {},
+    phases: {},
+    limits: {},
+    repeat: 1,
     system: { name: 'sharded-raft', nodes, args: [], variants: {}, config: {} },
     nemesis: { kind: 'random', randomFaults, intervalMs: 1500, durationMs: 1000 },
   };

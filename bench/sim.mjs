@@ -81,7 +81,8 @@ function measureEvents() {
 function measure(what, count, run, limit) {
   // Warm-up: V8 compiles the code during the first runs.
   for (let seed = 1; seed <= Math.min(20, count); seed += 1) run(seed);
-  let [events, virtualMs] = [0, 0];
+  let events = 0;
+  let virtualMs = 0;
   const outcomes = new Map();
   const startedAt = performance.now();
   const cpu = process.cpuUsage();

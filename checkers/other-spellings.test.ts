@@ -366,7 +366,8 @@ describe('a history in which no write was tested is unknown', () => {
 
   it.each([0, 2 ** 23])('for a register, with %i further bytes', (bytes) => {
     const verdictOf = (calls: Call[]) => checkPadded('register', calls, bytes).verdict;
-    const [a, b] = [{ key: 'a' }, { key: 'b' }];
+    const a = { key: 'a' };
+    const b = { key: 'b' };
     const rounds = (type: string, read: object) =>
       repeated((i) => [
         ['write', i, i, a, { type }],

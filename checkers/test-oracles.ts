@@ -196,7 +196,8 @@ export function bankExample(dice: Dice): Example {
     const text = `${cents < 0n ? '-' : ''}${digits.slice(0, -2)}.${digits.slice(-2)}`;
     return digits.length > 15 || dice.oneIn(4) ? text : Number(text);
   };
-  const [isTotalGiven, allowNegativeBalances] = [dice.oneIn(2), dice.oneIn(2)];
+  const isTotalGiven = dice.oneIn(2);
+  const allowNegativeBalances = dice.oneIn(2);
   for (const call of calls) if (call.f === 'transfer') call.value = { from: 0, to: 1, amount: 0.01 };
   const states = reads.map((read) => {
     const [first = 0n, second = 0n] = [dice.below(100), dice.below(56)].map(
@@ -348,7 +349,8 @@ const stateOf = (log: readonly Change[], revision: number): Change[] =>
 export function watchExample(dice: Dice): Example {
   const calls = schedule(dice, ['put', ...namesOf(dice, ['put', 'put', 'delete', 'delete', 'watch', 'list', 'compact'], 6)], 'watch', 1);
   const log: Change[] = [];
-  let [revision, compacted] = [0, 0];
+  let revision = 0;
+  let compacted = 0;
   const near = (number: number) => Math.max(0, number + (dice.oneIn(14) ? dice.item([-2, -1, 1]) : 0));
   const damaged = (changes: Change[]): Change[] => {
     const [at, key, value] = dice.item(changes) ?? [];

@@ -15,9 +15,19 @@ export default defineSystem({
   launch({ node, peers, ports, dataFolder, args }) {
     const cluster = Object.entries({ ...peers, [node]: `127.0.0.1:${ports.peer}` }).map(([name, address]) => `${name}=http://${address}`);
     const options = {
-      ...{ node_id: node, ip: '127.0.0.1', port: ports.peer, cluster: cluster.sort().join(','), cluster_key: 'key' },
-      ...{ data: `${dataFolder}/data.gz`, stale_read: 0, use_base64: 0, logs: 'cluster' },
-      ...{ election_timeout: 500, heartbeat_timeout: 100, leadership_timeout: 300, reconnect_interval: 100 },
+      node_id: node,
+      ip: '127.0.0.1',
+      port: ports.peer,
+      cluster: cluster.sort().join(','),
+      cluster_key: 'key',
+      data: `${dataFolder}/data.gz`,
+      stale_read: 0,
+      use_base64: 0,
+      logs: 'cluster',
+      election_timeout: 500,
+      heartbeat_timeout: 100,
+      leadership_timeout: 300,
+      reconnect_interval: 100,
     };
     return {
       file: process.execPath,

@@ -108,7 +108,8 @@ class KafkaReader implements KafkaOperations {
     const answers = Array.isArray(answer) && answer.length === steps.length ? answer : undefined;
     let positions: Map<string, Position> | undefined;
     for (let i = 0; i < steps.length; i += 1) {
-      const [step, given] = [steps[i], answers?.[i]];
+      const step = steps[i];
+      const given = answers?.[i];
       if (!Array.isArray(step) || (step[0] !== 'send' && step[0] !== 'poll')) throw badValue(stepsExpected, steps, invoke);
       const result = Array.isArray(given) && given[0] === step[0] ? given : undefined;
       if (result === undefined && outcome === 'ok') throw badValue('the steps that were invoked, with their answers', answer, complete);

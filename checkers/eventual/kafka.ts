@@ -320,7 +320,8 @@ class LogCheck {
   }
 
   private reportSkip(rank: number, returnedRank: number, cite: () => Citation[]): void {
-    const [entry, returned] = [this.entries[rank], this.entries[returnedRank]];
+    const entry = this.entries[rank];
+    const returned = this.entries[returnedRank];
     if (entry === undefined || returned === undefined) return;
     entry.isReported = true;
     const isLost = entry.poll === undefined;

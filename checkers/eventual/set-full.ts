@@ -358,7 +358,8 @@ function whyTooFewRead({ stableMs, unreadCount, unanswered }: Tally): string | u
 function conclude(tally: Tally, violations: Violations<Rule>): Conclusion<Rule> {
   const { attempts, reads, finalReads, lost, stale, neverRead, duplicated } = tally;
   const stableCount = tally.stableMs.length;
-  const [stableLatencies, lostLatencies] = [quantilesOf(tally.stableMs), quantilesOf(tally.lostMs)];
+  const stableLatencies = quantilesOf(tally.stableMs);
+  const lostLatencies = quantilesOf(tally.lostMs);
   const missingCount = violations.count('missing-element');
   const lostCount = lost.length - tally.keptCount;
   const outcomes = [

@@ -118,7 +118,8 @@ function logs({ draw, errs, received }: Context, mistake: string | undefined): S
 function changes({ draw, errs, received }: Context, mistake: string | undefined): Store {
   type Change = [revision: number, key: string, value: Json];
   const log: Change[] = [];
-  let [revision, compacted] = [0, 0];
+  let revision = 0;
+  let compacted = 0;
   const stateOf = (known: readonly Change[]) => [...new Map(known.map((change) => [change[1], change])).values()];
   const write = (key: string, value: Json): number => {
     revision += errs('reuses revisions') ? 0 : draw.integer(2, 3);

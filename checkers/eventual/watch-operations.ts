@@ -48,7 +48,9 @@ export class Scopes {
       if (String(first) !== String(second)) throw badValue(`one ${name}, but there is also ${shown(second ?? null)}`, argument, invoke);
       return first;
     };
-    const [key, prefix = false] = [one('key', operation.key), one('prefix', this.log.detailOf(operation, /^prefix$/))];
+    const key = one('key', operation.key);
+    const givenPrefix = one('prefix', this.log.detailOf(operation, /^prefix$/));
+    const prefix = givenPrefix === undefined ? false : givenPrefix;
     const text = keyIn(typeof prefix === 'boolean' ? (key ?? '') : prefix);
     if (text === undefined || (key !== undefined && typeof prefix !== 'boolean'))
       throw badValue('a key or a prefix, as a string or a number', [key ?? null, prefix], invoke);

@@ -140,7 +140,8 @@ class HappensBeforeSession implements TraceReader {
     }
     if (this.#wrong.has(process.name)) return;
     for (const name of new Set([...Object.keys(known), ...Object.keys(vector)])) {
-      const [right, shown] = [known[name] ?? 0, Number(vector[name] ?? 0)];
+      const right = known[name] ?? 0;
+      const shown = Number(vector[name] ?? 0);
       if (right === shown) continue;
       this.#wrong.add(process.name);
       const isOwn = name === process.name;

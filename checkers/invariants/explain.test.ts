@@ -4,7 +4,9 @@ import { ApplicationRecord } from './application-record.ts';
 import { Explainer } from './explain.ts';
 
 const service = (name: string, runs: string, needs: string[], count = 1) => ({
-  ...{ name, runs, needs },
+  name,
+  runs,
+  needs,
   nodes: Array.from({ length: count }, (_, i) => `${name}-${i + 1}`),
 });
 const services = [

@@ -200,7 +200,8 @@ function unansweredReplica(queries: readonly Call[], actions: readonly Call[], l
   const endsOf = (calls: readonly Call[]): ClientEvent[] =>
     calls.flatMap(({ invocation, completion }) => (invocation.time > lastFaultAt && isFinal(invocation.value) ? (completion ?? []) : []));
   const answering = (calls: readonly Call[]) => new Set(endsOf(calls).flatMap(({ type, node }) => (type === 'ok' ? node : [])));
-  const [serving, evaluated] = [answering(actions), answering(queries)];
+  const serving = answering(actions);
+  const evaluated = answering(queries);
   const failure = endsOf(queries).findLast(({ node, error }) => error !== 'not-leader' && serving.has(node) && !evaluated.has(node));
   return failure && `was not evaluated on ${failure.node} after the faults: ${failure.seen ?? failure.error}`;
 }

@@ -202,8 +202,14 @@ test('a write that was lost and then overwritten is found only if a later write 
 test('if two compare-and-swaps succeeded on the same value, one of them is lost', () => {
   const both = (seen: Json): ClientEvent[] => {
     const event = (index: number, process: number, type: ClientEvent['type'], f: string, value: Json): ClientEvent => ({
-      ...{ index, time: index, process, type, f, value },
-      ...{ key: 'x', node: `n${process}` },
+      index,
+      time: index,
+      process,
+      type,
+      f,
+      value,
+      key: 'x',
+      node: `n${process}`,
     });
     const calls = [event(0, 1, 'invoke', 'cas', [null, 'b']), event(1, 2, 'invoke', 'cas', [null, 'c'])];
     const answers = [event(2, 1, 'ok', 'cas', [null, 'b']), event(3, 2, 'ok', 'cas', [null, 'c'])];

@@ -43,7 +43,10 @@ export function anomalyOf(
   const other = lost === undefined || isAbout(evidence, operations, origins, lost) ? undefined : lost.answer;
   const further = found.kind === 'unexplained' ? [] : complete({ ...found, answer: other ?? operations.at(evidence.operation.invoke) });
   return {
-    ...{ kind: found.kind, missed: view(found.missed), wrote: view(found.wrote), witness: view(found.witness) },
+    kind: found.kind,
+    missed: view(found.missed),
+    wrote: view(found.wrote),
+    witness: view(found.witness),
     ...(other === undefined ? {} : { answer: operations.view(other) }),
     ...(further?.length === 0 ? {} : { further: further?.map((each) => operations.view(each)) ?? null }),
   };
@@ -273,7 +276,8 @@ function whetherStale(operations: KeyOperations, answer: number, missed: number)
 /** An append whose text occurs more often in the answer than it was appended. */
 function appliedTwice({ states }: Evidence, operations: KeyOperations, value: Json): number | undefined {
   if (typeof value !== 'string' || !operations.hasAppends || operations.count > TEXT_OPERATIONS_MAX) return undefined;
-  const [appended, written] = [textsOf(operations, true), textsOf(operations, false)];
+  const appended = textsOf(operations, true);
+  const written = textsOf(operations, false);
   for (let each = 0; each < operations.count; each += 1) {
     const text = operations.effect(each) === 'append' ? operations.valueOf(operations.written[each] as number) : undefined;
     // A write of a whole text may contain the appended text any number of times.

@@ -165,8 +165,10 @@ class PartHistory {
   /** Two neighbouring entries in the wrong order: the second was appended before the append of the first began. */
   private outOfOrder(seen: readonly Json[]): Difference[] {
     for (let position = 1; position < seen.length; position += 1) {
-      const [before, after] = [seen[position - 1] ?? null, seen[position] ?? null];
-      const [[late, ...moreLate], [early, ...moreEarly]] = [this.callsOf('append', before), this.callsOf('append', after)];
+      const before = seen[position - 1] ?? null;
+      const after = seen[position] ?? null;
+      const [late, ...moreLate] = this.callsOf('append', before);
+      const [early, ...moreEarly] = this.callsOf('append', after);
       if (late === undefined || early === undefined || moreLate.length + moreEarly.length > 0 || endOf(early) >= late.invoke) continue;
       const sentence = `${shown(before)} is before ${shown(after)}, though it was appended later: first ${this.name(early)}, then ${this.name(late)}.`;
       return [{ sentence, cited: [early, late] }];
@@ -195,12 +197,17 @@ class PartHistory {
   }
 
   ofSum(initial: number): Difference | undefined {
-    let [done, least, most] = [initial, 0, 0];
+    let done = initial;
+    let least = 0;
+    let most = 0;
     for (const view of this.views) {
       const { f, input } = view;
       if (f !== 'add' || typeof input !== 'number') continue;
       if (this.isDone(view)) done += input;
-      else if (this.mayHaveHappened(view)) [least, most] = [least + Math.min(0, input), most + Math.max(0, input)];
+      else if (this.mayHaveHappened(view)) {
+        least = least + Math.min(0, input);
+        most = most + Math.max(0, input);
+      }
     }
     const seen = typeof this.answer.output === 'number' ? this.answer.output : 0;
     if (seen >= done + least && seen <= done + most) return undefined;

@@ -168,7 +168,9 @@ function originOf(
   const value = operations.valueOf(operations.seen[answered] as number);
   if (value === null) return undefined;
   const end = operations.complete(answered);
-  let [before, failed, later]: (number | undefined)[] = [];
+  let before: number | undefined;
+  let failed: number | undefined;
+  let later: number | undefined;
   for (let each = 0; each < operations.count; each += 1) {
     if (!operations.leaves(each, operations.seen[answered] as number)) continue;
     if (operations.invoke(each) > end && operations.isFailed(each)) continue;

@@ -194,7 +194,8 @@ export class NumberMap {
 
   /** `numberAt` returns the expected integers, `count` of them. Others are possible, but need more memory. */
   constructor(count: number, numberAt: (i: number) => number) {
-    let [least, most] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+    let least = Number.POSITIVE_INFINITY;
+    let most = Number.NEGATIVE_INFINITY;
     for (let i = 0; i < count; i += 1) {
       const number = numberAt(i);
       if (number === nothing) continue;

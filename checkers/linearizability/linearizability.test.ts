@@ -139,7 +139,8 @@ test('the finding contains the smallest set of operations that is still impossib
 function staleReads(seed: number): readonly Row[] {
   const rows: Row[] = [];
   const open = new Map<number, { readonly f: string; readonly value: number | null }>();
-  let [state, before]: (number | null)[] = [null, null];
+  let state: number | null = null;
+  let before: number | null = null;
   for (let step = 0; step < 24; step += 1) {
     const draw = (to: number, what: string): number => drawInteger(0, to, seed, step, what);
     const process = draw(2, 'process');
@@ -149,7 +150,8 @@ function staleReads(seed: number): readonly Row[] {
       rows.push([process, 'ok', call.f, call.value]);
     } else if (draw(1, 'f') === 0) {
       const value = draw(2, 'value');
-      [before, state] = [state ?? null, value];
+      before = state ?? null;
+      state = value;
       open.set(process, { f: 'put', value });
       rows.push([process, 'invoke', 'put', value]);
     } else {

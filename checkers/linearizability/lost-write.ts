@@ -101,7 +101,8 @@ export class ValueOrigins {
     const { operations } = this;
     const written = operations.written[operation] as number;
     if (operations.effect(operation) !== 'append') return written === value;
-    const [text, end] = [operations.valueOf(value), operations.valueOf(written)];
+    const text = operations.valueOf(value);
+    const end = operations.valueOf(written);
     return typeof text === 'string' && typeof end === 'string' && text.endsWith(end);
   }
 }

@@ -133,7 +133,8 @@ function at({ node }: OperationView): string {
 function between({ fromNs, toNs, invoke, complete, outcome }: OperationView, moment: Moment): string {
   const ended = outcome === 'ok' || outcome === 'fail';
   if (typeof moment === 'object') {
-    const [from, to] = [moment.of(invoke), ended && complete !== null ? moment.of(complete) : undefined];
+    const from = moment.of(invoke);
+    const to = ended && complete !== null ? moment.of(complete) : undefined;
     if (to === undefined) return `from ${moment.unit} ${from}`;
     return from === to ? `${moment.unit} ${from}` : `${moment.unit}s ${from} and ${to}`;
   }

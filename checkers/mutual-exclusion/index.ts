@@ -197,7 +197,8 @@ function hasTimestamp(event: TraceEvent): boolean {
 }
 
 function isEarlier(a: TraceEvent, b: TraceEvent): boolean {
-  const [first, second] = [Number(a['timestamp']), Number(b['timestamp'])];
+  const first = Number(a['timestamp']);
+  const second = Number(b['timestamp']);
   return first < second || (first === second && a.node < b.node);
 }
 

@@ -30,7 +30,9 @@ export const raftSafety: Checker = {
   words: traceWords,
   open: ({ plan, traced, traceContains = [], found }) =>
     new RaftSafetySession({
-      ...{ traced, traceContains, found },
+      traced,
+      traceContains,
+      found,
       hasOneClock: worldNamed(plan.world).oneClock,
       memoryBytes: plan.limits.checkerMemoryBytes,
       restarts: () => restartsOf(plan),

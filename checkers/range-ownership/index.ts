@@ -118,7 +118,8 @@ interface Part {
 function partsOfRing(trace: RangeTrace): Part[] {
   const parts = new Map<string, Part>();
   const partAt = (position: number): Part => {
-    const [owner = '', moves] = [trace.ownerAt(1, position), trace.movesAt(position)];
+    const owner = trace.ownerAt(1, position) ?? '';
+    const moves = trace.movesAt(position);
     return getOrInsert(parts, JSON.stringify([owner, moves]), () => ({ owner, moves, keys: new Set<string>(), share: 0 }));
   };
   const starts = trace.starts();
@@ -131,7 +132,8 @@ function partsOfRing(trace: RangeTrace): Part[] {
 function countMoves(trace: RangeTrace, moves: readonly Move[]): Record<string, number> {
   const counts = { moves: 0, interruptedMoves: 0, longestMoveMs: 0 };
   for (const move of moves) {
-    const [stopped, completed] = [trace.entered(move.source, move.config), trace.completed(move)];
+    const stopped = trace.entered(move.source, move.config);
+    const completed = trace.completed(move);
     if (stopped === undefined || completed === undefined) continue;
     const endMs = trace.deleted(move)?.at ?? trace.endMs;
     const elections = [move.source, move.target].flatMap((group) => trace.elections.get(group) ?? []);

@@ -98,7 +98,8 @@ export class RangeTrace {
   movesAt(position: number): Move[] {
     const moves: Move[] = [];
     for (let config = 2; this.rings.has(config); config += 1) {
-      const [source, target] = [this.ownerAt(config - 1, position), this.ownerAt(config, position)];
+      const source = this.ownerAt(config - 1, position);
+      const target = this.ownerAt(config, position);
       if (source !== undefined && target !== undefined && source !== target) moves.push({ config, source, target });
     }
     return moves;

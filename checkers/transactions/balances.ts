@@ -65,7 +65,11 @@ export function isPositive({ units }: Sum): boolean {
 
 /** A number counts as the shortest decimal that denotes it, which is what its writer wrote. */
 export function sumOf(amounts: readonly Amount[]): Sum {
-  let [small, units, scale, size, isRounded] = [0, 0n, 0, 0, false];
+  let small = 0;
+  let units = 0n;
+  let scale = 0;
+  let size = 0;
+  let isRounded = false;
   for (const amount of amounts) {
     size += Math.abs(typeof amount === 'number' ? amount : Number.parseFloat(amount));
     if (Number.isSafeInteger(amount) && Number.isSafeInteger(small + (amount as number))) {

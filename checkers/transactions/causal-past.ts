@@ -123,7 +123,8 @@ function* chainsOf({ graph }: Dependencies, kinds: number, sorted: Column, rank:
 
 /** The last of the writes whose rank is at most `limit`, or NONE. Their ranks increase. */
 function lastUpTo(writes: readonly number[], rankOf: (write: number) => number, limit: number): number {
-  let [low, high] = [0, writes.length];
+  let low = 0;
+  let high = writes.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (rankOf(writes[middle] as number) <= limit) low = middle + 1;

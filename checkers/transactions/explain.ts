@@ -144,7 +144,8 @@ function viewOfProof(
 
 function viewOf({ history, words }: Analysis, transaction: number, shown: readonly number[], cited: ReadonlySet<number>): TransactionView {
   const { events, transactions } = history;
-  const [invocation, completion] = [transactions.invocation.get(transaction), transactions.completion.get(transaction)];
+  const invocation = transactions.invocation.get(transaction);
+  const completion = transactions.completion.get(transaction);
   const line = events.line.get(completion === NONE ? invocation : completion);
   const stepsOmitted = history.stepsOf(transaction).length - shown.length;
   return {

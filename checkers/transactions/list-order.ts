@@ -196,7 +196,8 @@ class VersionPath {
 
   private noteReordering(earlier: number, write: number, read: number, presumesCommit: boolean): void {
     const { anomalies, words } = this.analysis;
-    const [first, second] = [words.written(earlier), words.written(write)];
+    const first = words.written(earlier);
+    const second = words.written(write);
     const conclusion = (): string =>
       `${words.clause(earlier)} and then ${second}, but ${words.clause(read)}, without ${first} before ${second}.`;
     anomalies.note('cyclic-versions', () => ({ steps: [earlier, write, read], conclusion: conclusion() }), presumesCommit);

@@ -50,7 +50,8 @@ function describe(original: TransactionHistory, located: readonly Located[], nam
   const { events, transactions } = history;
   const words = new Words(history);
   const operations = Array.from({ length: history.size }, (_, transaction) => {
-    const [invocation, completion] = [transactions.invocation.get(transaction), transactions.completion.get(transaction)];
+    const invocation = transactions.invocation.get(transaction);
+    const completion = transactions.completion.get(transaction);
     const process = history.processes[transactions.client.get(transaction)] ?? 0;
     const facts = [
       `process ${process}`,

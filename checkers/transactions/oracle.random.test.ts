@@ -30,7 +30,8 @@ it.each([
     const mistakes: string[] = [];
     const seen: Record<string, number> = {};
     const holds: Record<string, number> = {};
-    let [edges, cases] = [0, 0];
+    let edges = 0;
+    let cases = 0;
     for (let seed = 1; seed <= count && mistakes.length < 5; seed += 1) {
       const compared = compareWithOracle(seed, model, promised);
       mistakes.push(...compared.mistakes.slice(0, 1));

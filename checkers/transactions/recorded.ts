@@ -147,7 +147,8 @@ function transactionSession(options: TransactionOptions, level: Isolation['consi
 
 /** A run has a goal for this. Below the levels with real time, a store that drops every write breaks no rule. */
 function whyNoWriteTested({ history: { steps, versions }, reads }: Inference): string | undefined {
-  const [readKeys, writtenKeys] = [new Set<number>(), new Set<number>()];
+  const readKeys = new Set<number>();
+  const writtenKeys = new Set<number>();
   for (let step = 0; step < steps.key.length; step += 1) {
     const version = steps.version.get(step);
     if (version !== NONE && versions.parent.get(version) !== NONE) return undefined;
@@ -204,7 +205,8 @@ function withImpliedWrites({ events, lines }: Located): Located {
     if (event.type === 'invoke') keys.set(event.process, event.key);
     const key = keys.get(event.process);
     for (const [, register, value = null] of event.type === 'ok' ? stepsOf(event) : []) {
-      const [name, number] = [JSON.stringify([key, register, value]), -1 - writes.size];
+      const name = JSON.stringify([key, register, value]);
+      const number = -1 - writes.size;
       if (value === null || writes.has(name)) continue;
       writes.set(name, { index: number, process: number, type: 'invoke', f: 'txn', ...defined({ key }), value: [['w', register, value]] });
     }

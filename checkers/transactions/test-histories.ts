@@ -51,10 +51,8 @@ export function blindHistory(draw: Draw, isList: boolean): Transaction[] {
     const own = [...keys];
     const steps = Array.from({ length: 1 + draw(Math.min(3, keys.length)) }).flatMap((): Step[] => {
       const [key] = own.splice(draw(own.length), 1) as [string];
-      const [read, write]: [Step, Step] = [
-        ['r', key, null],
-        [isList ? 'append' : 'w', key, ++value],
-      ];
+      const read: Step = ['r', key, null];
+      const write: Step = [isList ? 'append' : 'w', key, ++value];
       return [[read], [read], [write], [read, write]][draw(4)] as Step[];
     });
     return { process: 0, outcome: 'ok', invoke: -1, complete: -1, steps };
@@ -82,7 +80,8 @@ function schedule(draw: Draw, history: readonly Transaction[]): void {
   const open: (Transaction | undefined)[] = Array.from({ length: 1 + draw(5) });
   for (let index = 0, next = 0; index < 2 * history.length; ) {
     const process = draw(open.length);
-    const [running, waiting] = [open[process], history[next]];
+    const running = open[process];
+    const waiting = history[next];
     if (running !== undefined) running.complete = index++;
     else if (waiting !== undefined) {
       Object.assign(waiting, { process, invoke: index++ });
@@ -94,7 +93,8 @@ function schedule(draw: Draw, history: readonly Transaction[]): void {
 
 /** Commits in about the order of completion. Each history has its own faults: old snapshots, partial ones, or outright corruption. */
 function execute(draw: Draw, history: readonly Transaction[], keys: readonly string[], isList: boolean): Record<string, number[]> {
-  const [disorder, fault] = [draw(3) * 6, draw(8)];
+  const disorder = draw(3) * 6;
+  const fault = draw(8);
   const times = new Map(history.map((each) => [each, each.complete + draw(1 + disorder)]));
   const order = [...history].sort((a, b) => (times.get(a) ?? 0) - (times.get(b) ?? 0));
   const applied = order.filter(({ outcome }) => outcome === 'ok' || draw(outcome === 'info' ? 2 : 6) === 0);
@@ -102,7 +102,8 @@ function execute(draw: Draw, history: readonly Transaction[], keys: readonly str
     writers.flatMap(({ steps }) => steps.filter(([f, k]) => f !== 'r' && k === key).map(([, , value]) => value as number));
   const corrupt = (list: number[]): number[] => {
     if (fault !== 7 || draw(4) > 0) return list;
-    const [at, other] = [draw(list.length + 1), draw(list.length + 1)];
+    const at = draw(list.length + 1);
+    const other = draw(list.length + 1);
     const moved = draw(4) === 0 ? [1 + draw(8)] : list.splice(at, 1);
     if (draw(3) > 0) list.splice(other, 0, ...moved);
     return list;
@@ -233,8 +234,10 @@ function isDependency(kind: string, [a, first]: End, [b, second]: End, { history
   if (a === b || first === undefined || second === undefined || first[1] !== second[1]) return false;
   if ([first, second].map(([f]) => (f === 'r' ? 'r' : 'w')).join('') !== kind) return false;
   const key = first[1];
-  const [earlier, later] = [valuesIn(first[2]), valuesIn(second[2])];
-  const [from, to] = [earlier.at(-1) as number, later.at(-1) as number];
+  const earlier = valuesIn(first[2]);
+  const later = valuesIn(second[2]);
+  const from = earlier.at(-1) as number;
+  const to = later.at(-1) as number;
   if (kind === 'wr') return later.includes(from);
   const readers = history.filter(({ outcome }) => outcome === 'ok');
   const readValues = ({ steps }: Transaction, of = key) =>

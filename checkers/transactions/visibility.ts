@@ -257,7 +257,8 @@ class Constraints {
   private pathTo(finder: PathFinder, write: number, read: number): Link[] {
     const { history, reads } = this.dependencies;
     const { steps, transactions } = history;
-    const [from, to] = [steps.transaction.get(write), steps.transaction.get(read)];
+    const from = steps.transaction.get(write);
+    const to = steps.transaction.get(read);
     const direct = history
       .stepsOf(to)
       .find((step) => reads.source.get(step) !== NONE && steps.transaction.get(reads.source.get(step)) === from);

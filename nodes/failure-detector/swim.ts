@@ -3,7 +3,9 @@ import type { DetectorConfig, DetectorEnv, FailureDetector, Message } from './de
 import type { Report, Rules } from './rules.ts';
 import type { Suspicions } from './suspicions.ts';
 
-const [ALIVE, SUSPECTED, DEAD] = [0, 1, 2];
+const ALIVE = 0;
+const SUSPECTED = 1;
+const DEAD = 2;
 
 /** Number of other nodes that are asked to reach a node that did not answer. */
 const HELPERS = 2;

@@ -175,7 +175,8 @@ export class ReplicaLog {
 
   /** Runs `run` once everything written so far is durable, provided that the replica is still in the same view then. */
   whenDurable(run: () => void): void {
-    const [view, isActive] = [this.#view, this.#isActive];
+    const view = this.#view;
+    const isActive = this.#isActive;
     this.#file.whenDurable(this.#file.lastWrite, () => {
       if (view === this.#view && isActive === this.#isActive) run();
     });

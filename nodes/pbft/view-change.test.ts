@@ -39,8 +39,13 @@ function startReplica(accepted: number[], context: Partial<Env<Message>> = {}): 
     replace: (_name, _bytes, _about, done) => done(),
   };
   const env: Partial<Env<Message>> = {
-    ...{ node: 'n4', peers: ['n1', 'n2', 'n3'], signatures: electorate.signatures, disk },
-    ...{ timer: () => ({ id: 0 }), cancel: () => {}, send: () => {} },
+    node: 'n4',
+    peers: ['n1', 'n2', 'n3'],
+    signatures: electorate.signatures,
+    disk,
+    timer: () => ({ id: 0 }),
+    cancel: () => {},
+    send: () => {},
     trace: (event, { slot }) => void (event === 'accept' && accepted.push(Number(slot))),
     ...context,
   };

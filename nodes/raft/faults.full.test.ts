@@ -105,7 +105,11 @@ function begin(kind: string, down: readonly string[] = []) {
   };
   const cluster = { ...world.cluster, ask };
   const fault = createServiceFault(`f1 (${kind})`, raftFaults[kind] as { begin: FaultRequest }, ['n3'], {
-    ...{ cluster, clock, nodes, leader, doomed: [] },
+    cluster,
+    clock,
+    nodes,
+    leader,
+    doomed: [],
     failed: (error) => failures.push(error),
   });
   fault.begin(() => {});

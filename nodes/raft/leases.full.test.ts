@@ -32,7 +32,9 @@ function begin(seed: number) {
 
 /** Writes to `to` and reads from `from` for a while. Returns whether a read missed an acknowledged write. */
 function isStale(world: TestWorld, to: string, from: string): boolean {
-  let [written, next, stale] = [1, 2, false];
+  let written = 1;
+  let next = 2;
+  let stale = false;
   const step = (): void => {
     if (world.status(to)['role'] === 'leader') {
       const value = next;

@@ -12,7 +12,8 @@ function logWithChanges(): RaftLog {
 }
 
 it.each([1, 2, 3, 4])('the members follow the entries when the log is cut or compacted at index %i', (index) => {
-  const [cut, compacted] = [logWithChanges(), logWithChanges()];
+  const cut = logWithChanges();
+  const compacted = logWithChanges();
   cut.removeFrom(index);
   compacted.compactTo(index, 0);
   expect([cut.hasMembersOfEntries(), cut.members.index]).toEqual([true, index > 2 ? 2 : 0]);

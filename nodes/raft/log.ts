@@ -44,7 +44,10 @@ export function writeBase(writer: ByteWriter, { index, term, hash, members }: Lo
 
 /** Marks the reader as failed if the members are malformed. */
 export function readBase(reader: ByteReader): LogBase {
-  const [index, term, hash, membersIndex] = [reader.count(), reader.count(), reader.text(), reader.count()];
+  const index = reader.count();
+  const term = reader.count();
+  const hash = reader.text();
+  const membersIndex = reader.count();
   const members = readMembers(readValue(reader), membersIndex);
   if (members === undefined) reader.failed = true;
   return { index, term, hash, members: members ?? nobody };

@@ -209,7 +209,10 @@ function read(reader: ByteReader): Message | undefined {
       return { type: 'read-index-reply', term, id: readId(reader), readIndex: readOrNull(reader) };
     case types.snapshot: {
       const last = readBase(reader);
-      const [stateHash, part, partCount, bytes] = [reader.text(), reader.count(), reader.count(), reader.bytes()];
+      const stateHash = reader.text();
+      const part = reader.count();
+      const partCount = reader.count();
+      const bytes = reader.bytes();
       // No entry is newer than its leader, and parts count from 1.
       if (last.term > term || part < 1 || part > partCount) return undefined;
       return { type: 'snapshot', term, last, stateHash, part, partCount, bytes };

@@ -45,7 +45,11 @@ async function boot(folders: Folders, stopping = stoppingCalls(Number.POSITIVE_I
     storage = openDisk({ ...folders, calls: stopping.calls });
     const clock = { now: () => 0, timer: (firesAt: number) => ({ firesAt }), cancel: () => {} };
     createHost({
-      ...{ node: 'n1', boot: 2, seed: 1, peers: ['n2', 'n3'], codec: messageCodec },
+      node: 'n1',
+      boot: 2,
+      seed: 1,
+      peers: ['n2', 'n3'],
+      codec: messageCodec,
       ports: { clock, storage, send: () => {}, trace: undefined, exit: (_, reason) => end(reason) },
       create: (env) => new RaftNode(env, defaultRaftConfig, correctRules),
     }).start(() => end('ready'));

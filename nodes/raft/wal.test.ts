@@ -41,7 +41,8 @@ describe('the write-ahead log', () => {
     const votes = [1, 2, 3, 4].map((term): WalRecord => ({ kind: 'vote', term, votedFor: 'n1' }));
     const file = written([records[0] as WalRecord, ...votes]);
     const length = (file.length - written(records.slice(0, 1)).length) / votes.length;
-    const [newest, first] = [file.length - length, file.length - 4 * length];
+    const newest = file.length - length;
+    const first = file.length - 4 * length;
     const damaged = file.slice();
     damaged.set(file.subarray(newest), first);
     damaged.fill(0, newest);

@@ -52,7 +52,10 @@ export class ShardedNode implements ProtocolNode<Message> {
     this.#controller = new Replica(env, CONTROLLER, nodes, raft, (report) => new Controller(report));
     this.#rafts.set(CONTROLLER, this.#controller.raft);
     const context: MoverContext = {
-      ...{ env, rules, chunkLength: settings.chunkLength, repeatMs: 2 * raft.heartbeatMs },
+      env,
+      rules,
+      chunkLength: settings.chunkLength,
+      repeatMs: 2 * raft.heartbeatMs,
       controller: () => this.#controller.machine,
       send: (message) => this.#sendToGroup(message),
     };

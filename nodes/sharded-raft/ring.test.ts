@@ -24,7 +24,8 @@ it('knows both ends of the move of any position', () => {
   const groups = fc.subarray(groupNames(5), { minLength: 1 });
   const property = fc.property(groups, groups, fc.integer({ min: 1, max: 4 }), fc.nat(RING_SIZE - 1), (formerGroups, next, count, at) => {
     const change = new RingChange({ number: 2, groups: next, formerGroups, virtualNodes: count, layout: '' });
-    const [source = '', target = ''] = [change.before.ownerAt(at), change.after.ownerAt(at)];
+    const source = change.before.ownerAt(at) ?? '';
+    const target = change.after.ownerAt(at) ?? '';
     expect(change.movesOf(source).targets.includes(target)).toBe(source !== target);
     expect(change.movesOf(target).sources.includes(source)).toBe(source !== target);
     expect(next.reduce((sum, group) => sum + change.after.shareOf(group), 0)).toBeCloseTo(1);

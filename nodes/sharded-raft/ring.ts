@@ -67,7 +67,8 @@ export class RingChange {
     const sources = new Set<string>();
     const targets = new Set<string>();
     for (const [start] of [...this.before.ranges, ...this.after.ranges]) {
-      const [source, target] = [this.before.ownerAt(start), this.after.ownerAt(start)];
+      const source = this.before.ownerAt(start);
+      const target = this.after.ownerAt(start);
       if (source === undefined || target === undefined || source === target) continue;
       if (target === group) sources.add(source);
       if (source === group) targets.add(target);

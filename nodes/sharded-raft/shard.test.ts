@@ -11,7 +11,8 @@ const second = { number: 2, groups: ['g1', 'g2'], formerGroups: ['g1'], virtualN
 const move = { config: 2, source: 'g1', target: 'g2' };
 const keysOf = (group: string) =>
   Array.from({ length: 50 }, (_, i) => `k${i}`).filter((key) => new Ring(second.groups, 8).ownerAt(positionOf(key)) === group);
-const [[stays = ''], [moves = '', movesToo = '']] = [keysOf('g1'), keysOf('g2')];
+const [stays = ''] = keysOf('g1');
+const [moves = '', movesToo = ''] = keysOf('g2');
 
 const open = (group: string) => new Shard(group, rulesOf(undefined), () => {});
 const apply = (shard: Shard, command: ShardCommand) => shard.apply({ kind: 'custom', value: JSON.stringify(command), by: null });
@@ -26,7 +27,8 @@ const putAll = (shard: Shard, keys: string[], sequence: number, value: Json = 1)
 
 /** g1 has applied some writes, and both groups have entered the configuration in which g2 joins. */
 function duringMove(write: (source: Shard) => void) {
-  const [source, target] = [open('g1'), open('g2')];
+  const source = open('g1');
+  const target = open('g2');
   for (const shard of [source, target]) apply(shard, { type: 'enter', after: 0, configuration: first });
   write(source);
   for (const shard of [source, target]) apply(shard, { type: 'enter', after: 1, configuration: second });
@@ -88,7 +90,8 @@ describe('a move', () => {
       apply(shard, { type: 'write', command: { kind: 'put', key: moves, value: deep, by: by(1) } }),
     );
     apply(target, chunks[0] as ShardCommand);
-    const [restored, parts] = [open('g2'), new ReplicatedMachine(target).snapshot(10)];
+    const restored = open('g2');
+    const parts = new ReplicatedMachine(target).snapshot(10);
     for (let part = parts?.next(); part?.done === false; part = parts?.next())
       expect(new ReplicatedMachine(restored).load(part.value)).toBe(true);
     expect(restored.hash).toBe(target.hash);

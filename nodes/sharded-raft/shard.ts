@@ -77,7 +77,8 @@ export class Shard implements StateMachine {
   /** Why this group does not serve the key now; undefined if it does. */
   refusalOf(key: string): 'wrong-group' | 'range-moving' | undefined {
     const position = positionOf(key);
-    const [source = '', owner = ''] = [this.#change.before.ownerAt(position), this.#change.after.ownerAt(position)];
+    const source = this.#change.before.ownerAt(position) ?? '';
+    const owner = this.#change.after.ownerAt(position) ?? '';
     if (owner === this.#group) return Object.hasOwn(this.#progress.incoming, source) ? 'range-moving' : undefined;
     const hasCopy = source === this.#group && this.#progress.outgoing.includes(owner);
     return hasCopy && this.#rules.servesUntilDeleted ? undefined : 'wrong-group';

@@ -90,7 +90,8 @@ export const shardedRaft: System = defineSystem({
 
 /** Returns what creates a node with these settings. Throws `FaultlineError` if they are invalid. */
 export function nodeWith(given: JsonObject, bug: string | undefined): (env: Env<Message>) => ShardedNode {
-  const [raftConfig, settings] = [readConfig({ ...config, ...given }), settingsOf(given)];
+  const raftConfig = readConfig({ ...config, ...given });
+  const settings = settingsOf(given);
   return (env) => new ShardedNode(env, raftConfig, settings, rulesOf(bug));
 }
 

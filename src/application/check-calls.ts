@@ -40,7 +40,9 @@ export class CallCheck {
   readonly #is: Expectations;
 
   constructor(definition: ApplicationDefinition, shipped: Systems, expectations: Expectations) {
-    [this.#definition, this.#shipped, this.#is] = [definition, shipped, expectations];
+    this.#definition = definition;
+    this.#shipped = shipped;
+    this.#is = expectations;
   }
 
   all(): void {

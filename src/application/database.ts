@@ -91,7 +91,8 @@ export class Database {
   /** Before `prepare`, the service's own database may be missing. A pooler may know no other one. */
   #isPrimary(address: string, signal: AbortSignal, isPrepared: boolean): Promise<boolean> {
     const creation = this.#creation();
-    const [own, other] = [this.#urlAt(address), creation && fill(creation.url, partsOf(address))];
+    const own = this.#urlAt(address);
+    const other = creation && fill(creation.url, partsOf(address));
     const urls: Urls = other === undefined ? [own] : isPrepared ? [own, other] : [other, own];
     return this.#inSession(urls, signal, (session) => session.isPrimary());
   }

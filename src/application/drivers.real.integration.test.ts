@@ -281,7 +281,8 @@ create view ids as select id from orders;`;
   });
 
   it('keeps the isolation level if the statements start a transaction, and only until the commit', async () => {
-    const [writer, reader] = [await call.open(), await call.open()];
+    const writer = await call.open();
+    const reader = await call.open();
     await writer.query(['create table drafts (id int); start transaction; insert into drafts values (1)']);
     for (const statement of reader.begin?.('read uncommitted') ?? []) await reader.query([statement]);
     expect(await reader.query(['start transaction; select id from drafts'])).toEqual([{ id: 1 }]);

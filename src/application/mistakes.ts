@@ -14,12 +14,14 @@ export type MistakeAt = (path: Path, expected: string) => FaultlineError;
 
 export function mistakesOf(source: ApplicationSource): MistakeAt {
   return (path, expected) => {
-    let [message, place] = [`expected ${expected}`, ''];
+    let message = `expected ${expected}`;
+    let place = '';
     try {
       source.refuse([{ code: 'bad-value', path, message }]);
     } catch (error) {
       if (!(error instanceof FaultlineError)) throw error;
-      [message, place] = [error.message, error.place === undefined ? '' : `${formatLocation(error.place)}: `];
+      message = error.message;
+      place = error.place === undefined ? '' : `${formatLocation(error.place)}: `;
     }
     return new FaultlineError(descriptionMistake, `${place}${message}`, { exitCode: 254 });
   };

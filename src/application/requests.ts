@@ -44,7 +44,10 @@ export function requestOf(line: string, call: Omit<CallDefinition, 'service'>, v
   const cookie = [headers['cookie'] ?? [], context.cookies.headerFor(path) ?? []].flat().join('; ');
   const type = headers['content-type'] ?? (call.form === undefined ? undefined : FORM_TYPE);
   return {
-    ...{ method, path, acceptsText: true, wantsRaw: true },
+    method,
+    path,
+    acceptsText: true,
+    wantsRaw: true,
     headers: { ...headers, ...(cookie !== '' && { cookie }), ...(type !== undefined && { 'content-type': type }) },
     ...bodyOf(call.form ?? call.body, type, values),
   };

@@ -105,7 +105,10 @@ function neededBy({ needs = [] }: ServiceDefinition, { services }: ApplicationDe
 
 function targetOf(service: ServiceDefinition, fields: System, nodes: readonly string[], { folder, shipped }: Place): Target {
   return {
-    ...{ folder, nodes, login: service.login, headers: service.headers ?? {} },
+    folder,
+    nodes,
+    login: service.login,
+    headers: service.headers ?? {},
     driver: driverOf(service, shipped),
     urlAt: (address) => urlOf(service, shipped, address),
     credentialsFor: ({ config }) => readCredentials(fields.access?.(config) ?? {}),

@@ -116,7 +116,8 @@ function misplacedIn(value: unknown): Problem[] {
     Object.keys(isJsonObject(service) ? service : {}).map((key) => ['services', name, key]),
   );
   return [...Object.keys(value).map((key) => [key]), ...inServices].flatMap((path): Problem[] => {
-    const [key = '', isInService] = [path.at(-1), path.length > 1];
+    const key = path.at(-1) ?? '';
+    const isInService = path.length > 1;
     const field = fields.get(key);
     if (field === undefined || key === (isInService ? 'config' : 'name')) return [];
     const belongsInService = field.scope === 'service';

@@ -84,7 +84,11 @@ export class ActionCall {
   #mayHaveStoredId = false;
 
   constructor(name: string, action: ActionDefinition, node: NodeId, values: CallValues, context: ActionContext) {
-    [this.#name, this.#action, this.#node, this.#values, this.#context] = [name, action, node, { ...values }, context];
+    this.#name = name;
+    this.#action = action;
+    this.#node = node;
+    this.#values = { ...values };
+    this.#context = context;
   }
 
   /** Rejects with a `CallFailure`, or with a mistake of the description. */
@@ -165,11 +169,15 @@ export class ActionCall {
     const { clock, signal } = this.#context;
     const id = Number(this.#values['id']);
     return new Promise((resolve, reject) => {
-      let [sentCount, openCount, isOver] = [0, 0, false];
-      let [numberMax, isUnknown] = [retry, false];
+      let sentCount = 0;
+      let openCount = 0;
+      let isOver = false;
+      let numberMax = retry;
+      let isUnknown = false;
       const send = (number: number): void => {
         if (isOver || signal.aborted || number !== sentCount || number > numberMax) return;
-        [sentCount, openCount] = [sentCount + 1, openCount + 1];
+        sentCount = sentCount + 1;
+        openCount = openCount + 1;
         if (number > 0) this.#repeated.add(step);
         const acknowledged = (answer: Answer): void => {
           if (isUnknown && !isOver) this.retriedCount += 1;

@@ -8,7 +8,8 @@ import type { SeedPool } from './workers/thread.ts';
 
 const options = {
   ...({ systems: builtInSystems, strategy: 'swarm', trials: 2, seedsMax: 2, jobs: 2, openPool: openBackwardsPool } as const),
-  ...{ signal: new AbortController().signal, ran: () => {} },
+  signal: new AbortController().signal,
+  ran: () => {},
 };
 
 it('a search ends at the first violation, and the nodes without a bug run the same seeds', async () => {
@@ -30,7 +31,8 @@ it('with repetitions, a search goes on until a plan shows the bug with nearly ev
   const again = [0, 3, 7, 5, 9, 10];
   const openPool = (): SeedPool => ({
     run: async ({ seed }) => seedOf(seed, 'violation', { earliest, again: again[seed] ?? 0 }),
-    ...{ limit: () => {}, close: async () => {} },
+    limit: () => {},
+    close: async () => {},
   });
   const bestOf = async (seedsMax: number): Promise<(number | undefined)[][]> => {
     const trials: Trial[] = [];
@@ -50,11 +52,19 @@ it('a search ends if the nodes fail without a bug', async () => {
 
 it('a bug is slower if it takes ten times as many seeds as before, and more than luck explains', () => {
   const tableOf = (seeds: number | undefined, seedsMax = 500): BugTable => ({
-    ...{ format: 1, build: '', startedAt: '', seedsMax, secondsMax: 60 },
+    format: 1,
+    build: '',
+    startedAt: '',
+    seedsMax,
+    secondsMax: 60,
     searches: [{ world: 'simulated', strategy: 'swarm', controlSeeds: 10 }],
     bugs: [
       {
-        ...{ system: 'raft', name: 'b', description: '', source: '', foundBy: [] },
+        system: 'raft',
+        name: 'b',
+        description: '',
+        source: '',
+        foundBy: [],
         results: [{ trials: 1, found: seeds === undefined ? 0 : 1, broken: 0, ...(seeds === undefined ? {} : { seeds, seconds: 1 }) }],
       },
     ],

@@ -105,7 +105,12 @@ async function runUntilFound(plans: Iterable<Expansion>, signal: AbortSignal, op
   let first: Omit<ProcessResult, 'runs'> = {};
   const foundNothing: string[] = [];
   const { summary } = await runCampaign({
-    ...{ runs: listRuns([next.value], more), jobs: clusters, root, signal, stopOnViolation: true, keepsLatest: true },
+    runs: listRuns([next.value], more),
+    jobs: clusters,
+    root,
+    signal,
+    stopOnViolation: true,
+    keepsLatest: true,
     observer: {
       starved: (_, { dir }) => void foundNothing.push(...(dir === undefined ? [] : [dir])),
       ended({ plan }, verdict) {
@@ -164,7 +169,8 @@ export function findSlowerBugs(now: BugTable, before: BugTable): string[] | unde
       const at = before.searches.findIndex(
         (search) => worldNamed(world).deterministic && search.world === world && search.strategy === strategy,
       );
-      const [result, old] = [bug.results[i], earlier?.results[at]];
+      const result = bug.results[i];
+      const old = earlier?.results[at];
       return result === undefined || result.trials === 0 || old === undefined ? [] : [{ what: `${bug.name} (${strategy})`, result, old }];
     });
   });

@@ -288,7 +288,8 @@ function describeAlteration({ record, file }: StoredCampaign, recorded: readonly
 function differingLimit({ gate }: Pick<CampaignSummary, 'gate'>, evaluated: readonly GateResult[]): string | undefined {
   if (gate === undefined) return undefined;
   const describe = ({ limit, entry, state }: GateResult): string => `${limit} of ${entry ?? 'all'} (${state})`;
-  const [written, now] = [gate.map(describe), evaluated.map(describe)];
+  const written = gate.map(describe);
+  const now = evaluated.map(describe);
   return written.find((limit) => !now.includes(limit)) ?? now.find((limit) => !written.includes(limit));
 }
 

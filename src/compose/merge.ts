@@ -84,7 +84,8 @@ function merge(givenBase: Field, givenTop: Field, path: readonly string[]): Fiel
   if (replacedKeys.includes(ofService) || ofService.startsWith('environment.') || givenBase.given === undefined) return givenTop;
   if (givenTop.given === undefined) return givenBase;
   const toForm = (Object.hasOwn(forms, ofService) ? forms[ofService] : undefined) ?? ((field: Field) => field);
-  const [base, top] = [toForm(givenBase), toForm(givenTop)];
+  const base = toForm(givenBase);
+  const top = toForm(givenTop);
   if (Array.isArray(base.value) && Array.isArray(top.value)) return listOf(top, [...base.items(), ...top.items()]);
   if (!base.isMap || !top.isMap) return top;
   // A tag reaches only the keys of a map, and not the items of a list that is read as one.

@@ -13,7 +13,10 @@ it("every kind of fault declares what it must strike, also a system's own", () =
 
 it('lists what was not tested in one line', () => {
   const goal = (test: string, place?: string, evidence?: string): Goal => ({
-    ...{ what: `${place} ${test}`, test, required: false, advice: '' },
+    what: `${place} ${test}`,
+    test,
+    required: false,
+    advice: '',
     ...(place !== undefined && { place }),
     ...(evidence !== undefined && { evidence }),
   });

@@ -24,14 +24,16 @@ export function exactNumber(digits: string): number | string {
 /** Splits at the semicolons outside of `quoted` and `comment`, and drops the parts that have only comments. Neither pattern may have flags. */
 export function splitStatements(text: string, quoted: RegExp, comment: RegExp): string[] {
   const statements: string[] = [];
-  let [start, isEmpty] = [0, true];
+  let start = 0;
+  let isEmpty = true;
   for (const { 0: token, index, groups } of text.matchAll(sqlTokens(quoted, comment))) {
     if (token !== ';') {
       isEmpty &&= groups?.['comment'] !== undefined;
       continue;
     }
     if (!isEmpty) statements.push(text.slice(start, index));
-    [start, isEmpty] = [index + 1, true];
+    start = index + 1;
+    isEmpty = true;
   }
   return isEmpty ? statements : [...statements, text.slice(start)];
 }

@@ -35,7 +35,8 @@ function printsLater(one: CrashRecord, other: CrashRecord, streams: readonly str
     const files = new Set([...streams, ...record.streamsOf(python)]);
     return record.operations.flatMap(({ call, file }, point) => (call === 'write' && files.has(file) ? [] : record.linesAt(point).length));
   };
-  const [own, others] = [countsOf(one), countsOf(other)];
+  const own = countsOf(one);
+  const others = countsOf(other);
   // Unless both runs did the same, only the number of moments with new lines can be compared.
   if (own.length !== others.length || !one.output.equals(other.output)) return new Set(own).size < new Set(others).size;
   return own.some((count, i) => count < (others[i] ?? 0));

@@ -87,7 +87,8 @@ export class Causes {
   /** `record`: of a run that was killed between two of its file operations, and has left `state`. */
   explainKill(record: CrashRecord, state: State, first: CheckResult): Promise<boolean> {
     return this.#inTurn(async () => {
-      const [point, last] = [record.end, record.operations.findLastIndex((_, index) => !record.isMapped(index))];
+      const point = record.end;
+      const last = record.operations.findLastIndex((_, index) => !record.isMapped(index));
       if (this.#known.has('mapping') || this.#known.has(`range ${record.classOf(last)}`)) return true;
       const failure = await this.#checker.confirm({ point }, first, state);
       if (failure === undefined) return false;

@@ -20,7 +20,8 @@ export class DiskState {
   constructor(fileSystem: System['fileSystem'], now: () => Ms, lastUses: ReadonlyMap<number, number> = new Map()) {
     const storage = { bytesOf: (number: number) => this.#bytesOf(number), remove: (number: number) => void this.#files.delete(number) };
     this.volume = new Volume({ seed: 0, node: '', storage, fileSystem, now, isReplay: true, mode: FOLDER_MODE, ...self });
-    [this.#fileSystem, this.#lastUses] = [fileSystem, lastUses];
+    this.#fileSystem = fileSystem;
+    this.#lastUses = lastUses;
   }
 
   /** `content` is durable. */
@@ -111,7 +112,8 @@ export function contentOf(folder: string): VolumeCall[] {
     const inode = numbers.size + 1;
     numbers.set(stat.ino, inode);
     paths.push(path);
-    const [mode, owner] = [Number(stat.mode), { uid: Number(stat.uid), gid: Number(stat.gid) }];
+    const mode = Number(stat.mode);
+    const owner = { uid: Number(stat.uid), gid: Number(stat.gid) };
     if (at !== undefined)
       calls.push({ type: 'create', at, mode, owner, target: stat.isSymbolicLink() ? fs.readlinkSync(path, 'latin1') : '' });
     byteCount += Number(stat.isFile() ? stat.size : 0);

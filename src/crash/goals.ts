@@ -11,7 +11,9 @@ const moreBudget = 'Raise --budget.';
 
 export function changeGoal({ end }: CrashRecord): Goal {
   return {
-    ...{ what: 'the workload changes its data folder', test: 'crashes', required: true },
+    what: 'the workload changes its data folder',
+    test: 'crashes',
+    required: true,
     ...outcome(end > 0 && plural(end, 'file operation'), 'The workload changed nothing in its data folder.'),
     advice: 'Let the program keep its files in {dir}.',
   };
@@ -36,20 +38,22 @@ export function classAt(record: CrashRecord, point: number, kind: CrashKind): st
 export function pointGoals(record: CrashRecord, points: readonly number[], kind: CrashKind, covered: ReadonlySet<number>): Goal[] {
   const name = crashKindNames[kind];
   const classesOf = (some: Iterable<number>) => new Set([...some].map((point) => classAt(record, point, kind)).filter(Boolean));
-  const [all, tried] = [classesOf(points), classesOf(covered)];
+  const all = classesOf(points);
+  const tried = classesOf(covered);
   const left = [...all].filter((each) => !tried.has(each)).map((each) => `"${each}"`);
   const listed = `${left.slice(0, LISTED_MAX).join(', ')}${left.length > LISTED_MAX ? ` and ${formatCount(left.length - LISTED_MAX)} more` : ''}`;
   const last: Goal = {
-    ...{ what: `the last point is tried with ${name}`, test: `${name} at the end`, required: true, advice: moreBudget },
+    what: `the last point is tried with ${name}`,
+    test: `${name} at the end`,
+    required: true,
+    advice: moreBudget,
     ...outcome(covered.has(record.end) && `point ${formatCount(record.end)}`, `The last point was not tried with ${name}.`),
   };
   const each: Goal = {
-    ...{
-      what: `each kind of operation is tried with ${name}`,
-      test: `${name} at each kind of operation`,
-      required: true,
-      advice: moreBudget,
-    },
+    what: `each kind of operation is tried with ${name}`,
+    test: `${name} at each kind of operation`,
+    required: true,
+    advice: moreBudget,
     ...outcome(
       covered.size > 0 && left.length === 0 && `${plural(all.size, 'kind')}, at ${plural(covered.size, 'point')}`,
       covered.size === 0 ? `No point was tried with ${name}.` : `No point of ${listed} was tried with ${name}.`,
@@ -61,7 +65,9 @@ export function pointGoals(record: CrashRecord, points: readonly number[], kind:
 export function mappingGoal(killCount: number): Goal {
   const lack = `The program writes to a mapping, and only ${formatCount(killCount)} of ${REAL_KILLS_MIN} real kills came between its file operations.`;
   return {
-    ...{ what: 'the program is killed between its file operations', test: 'kills between writes to a mapping', required: true },
+    what: 'the program is killed between its file operations',
+    test: 'kills between writes to a mapping',
+    required: true,
     ...outcome(killCount >= REAL_KILLS_MIN && plural(killCount, 'real kill'), lack),
     advice: 'Raise --budget, or give the workload more steps.',
   };
@@ -86,7 +92,9 @@ export function checkGoals({ findsLoss, findsDamage, lacksLines }: Record<'finds
   if (lacksLines)
     return [{ ...ofLoss, required: true, lack: 'The check reads the lines of the workload, which printed none on standard output.' }];
   const canFail: Goal = {
-    ...{ what: 'the check can fail', test: 'the check', required: true },
+    what: 'the check can fail',
+    test: 'the check',
+    required: true,
     ...outcome(
       findsDamage && `it fails if all ${findsLoss ? 'writes are lost' : 'files are damaged'}`,
       'The check cannot fail: it passes if all writes are lost, and with every byte of the files changed.',
@@ -103,12 +111,18 @@ export function loadGoals(program: Program, record: CrashRecord): Goal[] {
   const lines = `${record.output}`.split('\n');
   const advice = 'Raise --time-limit.';
   const write: Goal = {
-    ...{ what: 'a write is acknowledged', test: 'durability', required: true, advice },
+    what: 'a write is acknowledged',
+    test: 'durability',
+    required: true,
+    advice,
     ...outcome(program.lastLineOf(lines) ?? false, 'No write was acknowledged in the recorded run, so none could be lost.'),
   };
   const actions = program.actionsIn(lines).map(
     ({ name, sentCount, okCount }): Goal => ({
-      ...{ what: `the action ${name} is acknowledged`, test: `the action ${name}`, required: sentCount === 0, advice },
+      what: `the action ${name} is acknowledged`,
+      test: `the action ${name}`,
+      required: sentCount === 0,
+      advice,
       ...outcome(okCount > 0 && plural(okCount, 'call'), `The action ${name} was never ${sentCount === 0 ? 'sent' : 'acknowledged'}.`),
     }),
   );

@@ -59,7 +59,8 @@ const stored = z.object({
 
 export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChecker, example: Example): CrashFinding {
   const { kind, anomaly, what, point, state, failure, loss = [], lost = [], models, isConfirmed } = example;
-  const [{ trials }, { record = checker.record }] = [checker, example];
+  const { trials } = checker;
+  const { record = checker.record } = example;
   fs.mkdirSync(folder);
   state.writeTo(join(folder, 'data'));
   fs.writeFileSync(join(folder, 'lines.txt'), state.lines);
@@ -80,7 +81,11 @@ export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChe
   return {
     rule: ruleOfCrashAnomaly(anomaly),
     files: describeFiles(join(folder, 'data')),
-    ...{ anomaly, kind, point, loss, folder },
+    anomaly,
+    kind,
+    point,
+    loss,
+    folder,
     headline:
       isConfirmed === false
         ? `Not confirmed: the folder rebuilt for ${shortened(what)} fails the check, although nothing was lost and real kills there pass: ${error}`

@@ -19,7 +19,9 @@ export class PagedBytes implements FileBytes {
   copy(): PagedBytes {
     const copy = new PagedBytes();
     this.#shared ??= {};
-    [copy.length, copy.#pages, copy.#shared] = [this.length, this.#pages, this.#shared];
+    copy.length = this.length;
+    copy.#pages = this.#pages;
+    copy.#shared = this.#shared;
     return copy;
   }
 
@@ -65,7 +67,10 @@ export class PagedBytes implements FileBytes {
   }
 
   #own(): void {
-    if (this.#shared !== undefined) [this.#pages, this.#shared] = [new Map(this.#pages), undefined];
+    if (this.#shared !== undefined) {
+      this.#pages = new Map(this.#pages);
+      this.#shared = undefined;
+    }
   }
 
   #copy(at: number): Uint8Array {

@@ -17,7 +17,8 @@ const rounds = Number(process.env['FUZZ_ROUNDS'] ?? 1);
 const hasLoopDevices = process.getuid?.() === 0 && existsSync('/dev/loop-control') && canMountFuse() === true;
 
 async function sequencesOn(fileSystem: string): Promise<RealSequence[]> {
-  const [folder, count] = [mkdtempSync(join(parent, fileSystem)), 10 * rounds];
+  const folder = mkdtempSync(join(parent, fileSystem));
+  const count = 10 * rounds;
   const script = fileURLToPath(new URL('../cluster/fuse/test-real-states.mjs', import.meta.url));
   await execa('unshare', ['--mount', process.execPath, script, folder, fileSystem, '1', `${count}`]);
   return Array.from({ length: count }, (_, i) => deserialize(readFileSync(join(folder, `${i + 1}.v8`))));

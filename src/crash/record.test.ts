@@ -53,7 +53,8 @@ it('stores bytes like an array, and gives equal contents one digest', () => {
 });
 
 it('rebuilds a folder with its links, permissions, times and names that are no UTF-8', () => {
-  const [from, to] = [join(root, 'from'), join(root, 'to')];
+  const from = join(root, 'from');
+  const to = join(root, 'to');
   const odd = (folder: string) => Buffer.concat([Buffer.from(`${folder}/`), Buffer.from([0xff])]);
   mkdirSync(join(from, 'sub'), { recursive: true });
   writeFileSync(join(from, 'sub/a'), Buffer.concat([Buffer.alloc(9000), Buffer.from('end')]), { mode: 0o640 });
@@ -74,7 +75,10 @@ it('rebuilds a folder with its links, permissions, times and names that are no U
 it('gives a state the complete lines that were printed before the next operation', () => {
   const calls = [0, 3, 6].map(
     (printed, i): RecordedCall => ({
-      ...{ disk: '.', printed, atMs: Date.now(), operation: { call: 'create', file: `${i}` } },
+      disk: '.',
+      printed,
+      atMs: Date.now(),
+      operation: { call: 'create', file: `${i}` },
       call: { type: 'create', at: { directory: 1, name: `${i}` }, mode: 0o100644, owner: { uid: 0, gid: 0 } },
     }),
   );

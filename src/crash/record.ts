@@ -245,7 +245,9 @@ export class CrashRecord {
         writes.findLastIndex(({ isRest }) => isRest !== true),
       ),
     );
-    const [first, last, oldest] = [parts[0], parts.at(-1), steps[0]?.index ?? 0];
+    const first = parts[0];
+    const last = parts.at(-1);
+    const oldest = steps[0]?.index ?? 0;
     if (first === undefined || last === undefined || last.index !== steps.at(-1)?.index) return [];
     const tears = [first.offset + SECTOR_BYTES, (first.offset + last.end) / 2].flatMap((near) => {
       const at = near - (near % SECTOR_BYTES);
@@ -260,7 +262,8 @@ export class CrashRecord {
         lastWrites.set(page, index);
       }
     const pages = [...lastWrites].slice(0, -1).map(([page, index]) => ({ index, page }));
-    const [oldestPage, newestPage] = [pages.slice(0, 1), pages.slice(-1)];
+    const oldestPage = pages.slice(0, 1);
+    const newestPage = pages.slice(-1);
     const morePages = pages.slice(2).map(({ page }) => page);
     const middle = morePages.length === 0 ? [] : pages.slice(1, 2).map((loss) => ({ ...loss, morePages }));
     const zeros = [{ index: first.index }, ...tears.slice(-1)].map((loss): Loss => ({ ...loss, hasZeros: true }));

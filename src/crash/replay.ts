@@ -144,7 +144,8 @@ export class Replay {
 
   /** Whether this call writes where the call before it has stopped writing. */
   #continues(at: number): boolean {
-    const [{ call: before, disk } = {}, { call, disk: sameDisk } = {}] = [this.#recorded.calls[at - 1], this.#recorded.calls[at]];
+    const { call: before, disk } = this.#recorded.calls[at - 1] ?? {};
+    const { call, disk: sameDisk } = this.#recorded.calls[at] ?? {};
     if (before?.type !== 'write' || call?.type !== 'write') return false;
     return disk === sameDisk && before.inode === call.inode && before.offset + before.bytes.length === call.offset;
   }

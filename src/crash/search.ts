@@ -44,7 +44,8 @@ const KILLS_AHEAD = 3;
 /** A program that writes to a mapping is run again and killed this often, because the record lacks the states between its writes. */
 const REAL_KILLS = 24;
 /** The multiples of these numbers, without their whole parts, fill a square evenly. */
-const [STEP_STRIDE, SHARE_STRIDE] = [0.754_877_666, 0.569_840_291];
+const STEP_STRIDE = 0.754_877_666;
+const SHARE_STRIDE = 0.569_840_291;
 /** With `--jobs auto`, at most this many trials run for each core. They mostly wait for their nodes. */
 const JOBS_PER_CORE_MAX = 8;
 
@@ -153,7 +154,9 @@ class Search {
     const writesMapping = all.some((point) => record.isMapped(point) && record.isCrashPoint(point));
     if (kinds.includes('kill') && index === 1 && writesMapping) this.#realKillCount = 0;
     this.#causes = new Causes({
-      ...{ checker: this.#checker, kinds, workloadLimitMs: this.#workloadLimitMs },
+      checker: this.#checker,
+      kinds,
+      workloadLimitMs: this.#workloadLimitMs,
       isOver: () => performance.now() > this.#endMs && this.#findings.some(isCrashViolation),
       found: (example) => {
         if (this.#crossings.excuse(example)) return;

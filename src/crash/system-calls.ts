@@ -50,7 +50,13 @@ export function canMakeSystemCalls(): boolean {
  * `crossingsFile`: gets the path on a disk of each rename or link from or to another file system, and a size, each with a zero after it.
  */
 export function filterCommand(disks: readonly string[], refusesChown: boolean, crossingsFile = ''): string[] {
-  const [LOAD, IF_EQUAL, RETURN, ALLOW, NOTIFY, EPERM, UNCHANGED] = [0x20, 0x15, 0x06, 0x7fff_0000, 0x7fc0_0000, 0x0005_0001, 0xffff_ffff];
+  const LOAD = 0x20;
+  const IF_EQUAL = 0x15;
+  const RETURN = 0x06;
+  const ALLOW = 0x7fff_0000;
+  const NOTIFY = 0x7fc0_0000;
+  const EPERM = 0x0005_0001;
+  const UNCHANGED = 0xffff_ffff;
   const result = (action: number): number[] => [RETURN, 0, 0, action];
   const ofCall = (number: number, body: number[][]): number[][] => [[IF_EQUAL, 0, body.length, number], ...body];
   const unless = (argument: number, values: number[], action: number): number[][] => [

@@ -120,7 +120,8 @@ function record(): Promise<RunVerdict> {
   const actions = invariants === undefined ? [] : Object.keys(operations).filter((name) => operations[name]?.readOnly !== true);
   const [first, ...others] = expansion.system.services;
   return runLocally({
-    ...{ ...expansion, ...common },
+    ...expansion,
+    ...common,
     system: { ...expansion.system, services: [announcing(first), ...others.map(announcing)] },
     kept: { workFolder: DATA_FOLDER, startMs: 0, state, setUpNodes: [], didSetUp: (setUp) => print({ setUp }) },
     recorded(event) {
@@ -139,7 +140,8 @@ function check(plan: Plan, kind: 'kill' | 'power-cut'): Promise<RunVerdict> {
   const setUpNodes = lines.flatMap(({ setUp }) => setUp ?? []);
   const state = lines.findLast((line) => line.state)?.state ?? {};
   return runLocally({
-    ...{ ...resolvePlan(plan, systems), ...common },
+    ...resolvePlan(plan, systems),
+    ...common,
     kept: { workFolder: DATA_FOLDER, startMs: (events.at(-1)?.time ?? 0) / 1e6, state, setUpNodes },
     drive: phasesAfterCrash({
       kind,

@@ -71,7 +71,8 @@ function canProduce(disk: DiskState, state: RealState, model: System['fileSystem
 
 /** Finds a mark for the length and one for each page, and then makes the cut with all of them. */
 function canLeave(wanted: Buffer, file: Inode['file'], contentAfter: (cut: FileCut) => Buffer): boolean {
-  const [pages, marks] = [pagesOf(0, wanted.length), numbersFrom(file.durableMark, file.mark)];
+  const pages = pagesOf(0, wanted.length);
+  const marks = numbersFrom(file.durableMark, file.mark);
   return marks.some((mark) => {
     const length = file.lengthsWithin(mark).find((each) => each === wanted.length);
     if (contentAfter({ mark, length }).length !== wanted.length) return false;

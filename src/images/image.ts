@@ -44,7 +44,8 @@ export interface ImageUser {
   readonly why: string;
 }
 
-const [text, count] = [z.string().nullish(), z.number().nullish()];
+const text = z.string().nullish();
+const count = z.number().nullish();
 const words = z.union([z.array(z.string()), z.string().transform((word) => [word])]).nullish();
 const keys = z.record(z.string(), z.unknown()).nullish();
 const health = z.object({ Test: words, Interval: count, StartPeriod: count, Retries: count, Timeout: count }).nullish();

@@ -118,7 +118,8 @@ function withHostFiles({ from, ...entry }: Entry): Entry[] {
   if (!stats.isDirectory()) return [{ ...own, content: fs.readFileSync(from) }];
   const { mode: _, ...inherited } = entry;
   const children = fs.readdirSync(from, { withFileTypes: true }).flatMap((child) => {
-    const [path, source] = [join(entry.path, child.name), join(from, child.name)];
+    const path = join(entry.path, child.name);
+    const source = join(from, child.name);
     return withHostFiles({ ...inherited, path, ...(child.isSymbolicLink() ? { symlink: fs.readlinkSync(source) } : { from: source }) });
   });
   return [own, ...children];

@@ -74,7 +74,11 @@ describe('a fault that nodes begin and end on request', () => {
   ])('whose connection breaks while the node %s is %s', (_, state, strike) => {
     const { cluster, runUntil } = createTestWorld(['n1']);
     const fault = createServiceFault('f1 (stale)', { begin }, ['n1'], {
-      ...{ clock: cluster.clock, nodes: ['n1'], doomed: [], leader: () => undefined, failed: () => {} },
+      clock: cluster.clock,
+      nodes: ['n1'],
+      doomed: [],
+      leader: () => undefined,
+      failed: () => {},
       cluster: { ...cluster, ask: (_node, _probe, done) => done(new Error('socket hang up')) },
     });
     const states: string[] = [];
@@ -90,7 +94,11 @@ describe('a fault that nodes begin and end on request', () => {
     const asked: number[] = [];
     let state: 'paused' | 'up' = 'up';
     const fault = createServiceFault('f1 (stale)', { begin, end }, ['n1'], {
-      ...{ clock, nodes: ['n1'], doomed: [], leader: () => undefined, failed: () => {} },
+      clock,
+      nodes: ['n1'],
+      doomed: [],
+      leader: () => undefined,
+      failed: () => {},
       cluster: {
         ...world.cluster,
         state: () => state,

@@ -250,7 +250,8 @@ describe('faults of messages on HTTP', () => {
 describe('a connection with TLS', () => {
   it('sends the token through a proxy that sees only a stream, and no byte of a request to a stranger', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'faultline-tls-'));
-    const [ours, strangers] = [await createTestAuthority(folder, 'ours'), await createTestAuthority(folder, 'strangers')];
+    const ours = await createTestAuthority(folder, 'ours');
+    const strangers = await createTestAuthority(folder, 'strangers');
     const { cert, key } = await ours.sign('n1');
     const seen: unknown[] = [];
     const secure = createHttpsServer({ cert: readFileSync(cert), key: readFileSync(key) }, ({ url, headers }, response) => {

@@ -45,7 +45,9 @@ describe.each([
   [true, 'ended'],
 ])('a reset with orderly: %s', (orderly, state) => {
   it('breaks all connections, drops held bytes, and counts the open requests', async () => {
-    const [idle, asked, answered] = [await open(), await open(), await open()];
+    const idle = await open();
+    const asked = await open();
+    const answered = await open();
     await roundTrip(idle);
     for (const { caller, target } of [asked, answered]) await pass(caller, target, '?');
     rig.applyBack('f1', { kind: 'hold' });

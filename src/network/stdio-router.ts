@@ -130,7 +130,11 @@ export class StdioRouter {
   #open(): StdioProtocol {
     const { open, nodes, config, workload, seed, state, filter = (line) => line } = this.#options;
     return open({
-      ...{ nodes, config, workload, seed, state },
+      nodes,
+      config,
+      workload,
+      seed,
+      state,
       send: (message) => (this.#isInCall ? this.#send(message) : this.#call(() => this.#send(message))),
       write: (node, line) => this.#call(() => this.#write(this.#memberOf(node), line)),
       ready: (node) => this.#call(() => this.#ready(this.#memberOf(node))),

@@ -182,7 +182,12 @@ class LocalRun {
     this.#record = new RunRecord({
       decisions: this.#decisions,
       workload: this.#system.workload,
-      ...{ plan, checkers, writer, traced: isTraced(system), system: this.#system.system, secrets: this.#secrets },
+      plan,
+      checkers,
+      writer,
+      traced: isTraced(system),
+      system: this.#system.system,
+      secrets: this.#secrets,
       found: (checker, finding) => this.#found(checker, finding),
       writeFailed: (error) => this.#phases?.fail(error),
     });
@@ -287,7 +292,12 @@ class LocalRun {
     cluster.observe(record.observer());
     if (this.#options.isBrief !== true) cluster.observe({ ended: (_, dataFolder) => this.#readLogs(cluster, dataFolder) });
     const options: RunPhasesOptions = {
-      ...{ plan, cluster, system, workload, recorder, monotonicStartMs: cluster.monotonicStartMs },
+      plan,
+      cluster,
+      system,
+      workload,
+      recorder,
+      monotonicStartMs: cluster.monotonicStartMs,
       observed: (observation) => record.observation(observation),
       note: (note) => record.note(note),
       warn: (message) => printWarning(this.#secrets.mask(message)),

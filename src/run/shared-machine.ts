@@ -65,7 +65,8 @@ function automaticLimit({ least, most }: JobBounds): JobLimit {
     now: Math.max(least, before.ticks === undefined ? Math.ceil(usableCores() / 2) : 1),
     observe(runCount: number, loadedCount: number): void {
       if (before.loadedCount > 0 && performance.now() - before.atMs < WINDOW_MS) return;
-      const [first, last] = [before, read(loadedCount)];
+      const first = before;
+      const last = read(loadedCount);
       before = last;
       // A run that still waits for its nodes uses little, which says nothing about its load.
       const count = Math.min(first.loadedCount, last.loadedCount);

@@ -9,7 +9,8 @@ const entropy = Math.random;
 
 describe('a run in the simulated world', () => {
   it('passes with the correct node, and is the same each time', () => {
-    const [one, two] = [play(planOf(1)), play(planOf(1))];
+    const one = play(planOf(1));
+    const two = play(planOf(1));
     expect(one.verdict.outcome).toBe('pass');
     expect(one.verdict.ops.ok).toBeGreaterThan(50);
     expect(one.verdict.faults.map(({ state }) => state)).toEqual(['in-force', 'in-force', 'in-force']);
@@ -81,7 +82,8 @@ describe('a run in the simulated world', () => {
       ...launch,
       ports: { ...launch.ports, clock: { ...launch.ports.clock, timer: (ms, fire) => launch.ports.clock.timer(ms + entropy(), fire) } },
     }));
-    const [one, two] = [play(planOf(6), chancy), play(planOf(6), chancy)];
+    const one = play(planOf(6), chancy);
+    const two = play(planOf(6), chancy);
     expect(one.verdict.digest).not.toBe(two.verdict.digest);
     expect(firstDifference(one.lines, two.lines)[0]).toMatch(/ timer n\d /);
   });

@@ -140,7 +140,11 @@ class Simulation {
       decisions: this.#decisions,
       ...defined({ secrets: this.#secrets }),
       workload: this.#system.workload,
-      ...{ plan, checkers, writer, traced: isTraced(system), system: this.#system.system },
+      plan,
+      checkers,
+      writer,
+      traced: isTraced(system),
+      system: this.#system.system,
       found: (checker, finding) => this.#found(checker, finding),
       writeFailed: (error) => this.#phases?.fail(error),
     });
@@ -224,7 +228,11 @@ class Simulation {
       inRealWorld: withRealWorld,
     });
     const options: RunPhasesOptions = {
-      ...{ plan: this.#plan, cluster, system, workload, monotonicStartMs: 0 },
+      plan: this.#plan,
+      cluster,
+      system,
+      workload,
+      monotonicStartMs: 0,
       recorder: new Recorder(cluster.clock, [(event) => this.#event(cluster, event), (event) => loadWatch.event(event)]),
       observed: (observation) => {
         record.observation(observation);

@@ -113,7 +113,8 @@ export class ByteWriter {
     if (!(Number.isSafeInteger(value) && value >= 0)) throw new RangeError(`expected a whole number from 0 to 2^53-1, got ${value}`);
     this.#reserve(MAX_COUNT_BYTES);
     const block = this.#block;
-    let [rest, at] = [value, this.#at];
+    let rest = value;
+    let at = this.#at;
     for (; rest >= 0x1000_0000; rest = Math.floor(rest / 0x80), at += 1) block[at] = 0x80 | (rest % 0x80);
     for (; rest >= 0x80; rest >>>= 7, at += 1) block[at] = 0x80 | (rest & 0x7f);
     block[at] = rest;

@@ -91,7 +91,8 @@ describe('SetHash', () => {
   it('is the same for equal sets, whichever members were added and removed before', () => {
     fc.assert(
       fc.property(fc.array(member), fc.array(member), (kept, gone) => {
-        const [straight, around] = [new SetHash(), new SetHash()];
+        const straight = new SetHash();
+        const around = new SetHash();
         for (const one of kept) straight.add(...one);
         const removed = gone.map((one) => around.add(...one));
         for (const one of [...kept].reverse()) around.add(...one);

@@ -60,7 +60,9 @@ export function createHostDisk({ storage, steps, persisted, replacing, fatal }: 
     sync,
     ofGroup: (group) =>
       createHostDisk({
-        ...{ storage, steps, fatal },
+        storage,
+        steps,
+        fatal,
         persisted: (file, length, records) => persisted(file, length, records, group),
         replacing: (file) => replacing(file, group),
       }),

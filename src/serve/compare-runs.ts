@@ -107,7 +107,8 @@ function compare(path: string, before: Json | undefined, after: Json | undefined
       return;
     }
     if (depth < DEPTH_MAX && Array.isArray(before) && Array.isArray(after)) {
-      const [a, b] = [before as readonly Json[], after as readonly Json[]];
+      const a = before as readonly Json[];
+      const b = after as readonly Json[];
       for (let i = 0; i < Math.max(a.length, b.length); i += 1) compare(`${path}[${i}]`, a[i], b[i], depth + 1, note);
       return;
     }

@@ -61,7 +61,9 @@ describe('createRun', () => {
   });
 
   it('creates a different folder for each run', () => {
-    const [first, second, third] = [create(), create(), create()];
+    const first = create();
+    const second = create();
+    const third = create();
     expect(second.dir).toBe(`${first.dir}-2`);
     expect(third.dir).toBe(`${first.dir}-3`);
     expect(new Set([first, second, third].map(({ runId }) => runId)).size).toBe(3);

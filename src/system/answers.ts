@@ -136,7 +136,8 @@ export function command(sidecars: readonly string[] = [], hasImage = false): Sch
 /** The command of each node. It listens on the ports that the system declares, or else on ports that no other node has. */
 export function nodeCommand({ ports: declared, sidecars, image }: Partial<ServiceNodes>): (launch: NodeLaunch, made: unknown) => Schema {
   const owners = new Map<number, NodeId>();
-  const [onHost, inImage] = [command(sidecars), command(sidecars, true)];
+  const onHost = command(sidecars);
+  const inImage = command(sidecars, true);
   return ({ node, ports }, made) =>
     checked<LaunchCommand>((Object(made).image ?? image) === undefined ? onHost : inImage, ({ listens }) => {
       if (declared !== undefined) {

@@ -73,7 +73,10 @@ export function completeContext(context: ClientContext): Core.ClientContext & Te
   const warn = (context.warn ?? context.tell)?.bind(context);
   return {
     ...context,
-    ...{ clock, nodes, config, connect: (node) => context.connect(node) },
+    clock,
+    nodes,
+    config,
+    connect: (node) => context.connect(node),
     ...(address === undefined ? {} : { address: address.bind(context) }),
     ...(warn === undefined ? {} : { warn, tell: warn }),
   };

@@ -58,7 +58,8 @@ export class MessageWitness {
         },
       },
     });
-    let [ready, stopped] = [false, false];
+    let ready = false;
+    let stopped = false;
     return {
       start: (done) =>
         host.start(() => {

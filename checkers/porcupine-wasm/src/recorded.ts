@@ -214,7 +214,9 @@ function whyNothingObserved(model: Model, { history, ignored }: WithoutNilReads<
   const calls = new Map<number, { readonly invoke: number; readonly invocation: HistoryEvent }>();
   const keys = new Map<string | undefined, { readonly writtenAt: number; seen?: 'nil' | 'value' }>();
   let hasTestedWrite = model.blind === undefined || length <= 2 * exampleOperationsLimit;
-  let [hasObserved, hasChanged, hasFailedRead] = [false, false, false];
+  let hasObserved = false;
+  let hasChanged = false;
+  let hasFailedRead = false;
   for (let complete = 0; complete < length; complete += 1) {
     const event = isColumns(history) ? eventAt(history, complete) : history[complete];
     if (typeof event?.process !== 'number') continue;

@@ -33,7 +33,8 @@ export function likelyOrder({ history, reads }: Observed): { readonly likely: nu
     const event = transactions.outcome.get(transaction) === OK ? transactions.completion : transactions.invocation;
     if (reads.isCommitted[transaction] === 1 && event.get(transaction) === position) likely.push(transaction);
   }
-  let [sourced, early] = [0, 0];
+  let sourced = 0;
+  let early = 0;
   for (let read = 0; read < steps.key.length; read += 1) {
     const source = reads.source.get(read);
     if (source === NONE) continue;

@@ -155,7 +155,8 @@ class Splitter {
     const { reads, writes, observed } = accesses;
     const byKey = accesses.writesByKey();
     for (let read = 0; read < reads.owner.length; read += 1) {
-      const [version, step] = [reads.version.get(read), reads.step.get(read)];
+      const version = reads.version.get(read);
+      const step = reads.step.get(read);
       if (accesses.writerOf(version) !== NONE) this.add(readFrom(observed.history, writes.step.get(version), step));
       else for (const write of byKey[accesses.versions.key.get(version)] ?? []) this.add(this.link(RW, step, accesses.citedStepOf(write)));
     }
@@ -215,7 +216,8 @@ class Splitter {
     return conflict.versions
       .flatMap((versions) => this.overwrite(versions[side] as number, versions[1 - side] as number))
       .map((link) => {
-        const [before, write] = [words.clause(link.fromStep), words.write(link.toStep)];
+        const before = words.clause(link.fromStep);
+        const write = words.write(link.toStep);
         const older = link.kind === RW && path !== undefined ? ` than ${words.transaction(conflict.writers[side] as number)}'s` : '';
         const sentence =
           link.kind === RW ? `${before}, and so missed ${write}, which is newer${older}` : `${before}, and ${write} is newer`;
@@ -239,7 +241,8 @@ class Splitter {
     if (visibility === 'parallel') return this.walk(start, start, [0, 1], (state, isMiss) => (isMiss ? state + 1 : state));
     if (visibility === 'snapshot') {
       const next = (state: number, isMiss: boolean): number => (isMiss ? state + 1 : 0);
-      const [a, b] = [this.walk(start, start, [0], next), this.walk(start, start, [1], next)];
+      const a = this.walk(start, start, [0], next);
+      const b = this.walk(start, start, [1], next);
       return a === undefined || (b !== undefined && b.length < a.length) ? b : a;
     }
     const { key } = this.accesses.observed.history.steps;

@@ -98,7 +98,8 @@ export class Execution implements Rules {
   private checkNeighbours(reader: number, stale: readonly number[]): Clause | undefined {
     const { accesses } = this.precedence;
     const { reads, writes, versions } = accesses;
-    const [sources, written] = [new Set<number>(), new Set<number>()];
+    const sources = new Set<number>();
+    const written = new Set<number>();
     for (let read = reads.first.get(reader); read < reads.first.get(reader + 1); read += 1)
       sources.add(accesses.writerOf(reads.version.get(read)));
     for (let write = writes.first.get(reader); write < writes.first.get(reader + 1); write += 1) written.add(versions.key.get(write));
@@ -135,7 +136,8 @@ export class Execution implements Rules {
     queue.push(reader);
     for (let head = 0; head < queue.length; head += 1) {
       const visible = queue.get(head);
-      const [firstRead, endRead] = [reads.first.get(visible), reads.first.get(visible + 1)];
+      const firstRead = reads.first.get(visible);
+      const endRead = reads.first.get(visible + 1);
       this.effort.spend(4 + endRead - firstRead + writes.first.get(visible + 1) - writes.first.get(visible));
       for (let read = firstRead; read < endRead; read += 1) reach(reads.version.get(read), visible);
       for (let write = writes.first.get(visible); write < writes.first.get(visible + 1); write += 1) {

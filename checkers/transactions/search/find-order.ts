@@ -40,7 +40,9 @@ export function findOrder(accesses: Accesses, demands: Demands, effort: Effort, 
 
 function coreOf(proof: Proof, precedence: Precedence, saturation: Saturation, solver?: Solver): number[] {
   const { graph, accesses, timeEdgeCount } = precedence;
-  const [vertices, edges, clauses] = [new Set<number>(), new Set<number>(), new Set<Clause>()];
+  const vertices = new Set<number>();
+  const edges = new Set<number>();
+  const clauses = new Set<Clause>();
   const pending = [proof];
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
     for (const clause of next.clauses) {

@@ -75,7 +75,8 @@ export class OrderGraph {
   sort(): number[] | undefined {
     const { size, vertices, positions, firstEdge, nextEdge, from, reachedIn } = this;
     this.effort.spend(size + this.edgeCount);
-    const [entered, placed] = [++this.searches, ++this.searches];
+    const entered = ++this.searches;
+    const placed = ++this.searches;
     const sorted = new Int32Array(size);
     const path = new Column();
     let count = 0;
@@ -135,7 +136,8 @@ export class OrderGraph {
   /** Moves `end` and its ancestors just before `start`. The last call of `path` must have found none between the two. */
   move(start: number, end: number): void {
     const { vertices, positions, reachedIn, searches, reached } = this;
-    const [first, last] = [positions[start] as number, positions[end] as number];
+    const first = positions[start] as number;
+    const last = positions[end] as number;
     this.effort.spend(last - first);
     let free = last;
     reached.length = 0;

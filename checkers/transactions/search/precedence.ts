@@ -131,7 +131,8 @@ export class Precedence {
   /** A junction would lead a reader that also writes back to itself, so that one gets edges of its own. The search finds a second one. */
   private connectInitialReads(key: number, ofKey: readonly number[], connect: Connect): void {
     const { reads, writes, versions } = this.accesses;
-    let [junction, updater] = [NONE, NONE];
+    let junction = NONE;
+    let updater = NONE;
     for (let read = versions.firstRead.get(this.accesses.initialOf(key)); read !== NONE; read = reads.nextOfVersion.get(read)) {
       if (reads.ownWrite.get(read) !== NONE) updater = reads.owner.get(read);
       else if (this.isFresh(read)) {

@@ -15,7 +15,8 @@ export function replays(observed: Observed, { visibility, order }: Demands, sche
   const { history, reads } = observed;
   const { steps, transactions, versions } = history;
   const readsLatest = visibility === 'serial' || visibility === 'snapshot';
-  const [startedAt, committedAt] = [new Column(history.size, NONE), new Column(history.size, NONE)];
+  const startedAt = new Column(history.size, NONE);
+  const committedAt = new Column(history.size, NONE);
   /** For each key: the last write. For each element: the one that it followed. */
   const lastWrite = new Column(history.roots.length, NONE);
   const followed = new Column(history.elements.write.length, NONE);

@@ -120,7 +120,9 @@ export class Solver {
     const { graph, levels } = this;
     const { pairs } = clause;
     const reasons: number[] = [];
-    let [possible, best, shortest] = [0, 0, Number.POSITIVE_INFINITY];
+    let possible = 0;
+    let best = 0;
+    let shortest = Number.POSITIVE_INFINITY;
     for (let i = 0; i < pairs.length; i += 2) {
       const path = graph.path(pairs[i + 1] as number, pairs[i] as number);
       if (path !== undefined) {
@@ -129,11 +131,15 @@ export class Solver {
       }
       possible += 1;
       const distance = (graph.positions[pairs[i] as number] as number) - (graph.positions[pairs[i + 1] as number] as number);
-      if (distance < shortest) [best, shortest] = [i, distance];
+      if (distance < shortest) {
+        best = i;
+        shortest = distance;
+      }
     }
     this.effort.spend(CHOICE_STEPS);
     if (possible === 0) return reasons;
-    const [earlier, later] = [pairs[best] as number, pairs[best + 1] as number];
+    const earlier = pairs[best] as number;
+    const later = pairs[best + 1] as number;
     if (best !== pairs.length - 2) graph.path(later, earlier);
     while (this.cursor > (graph.positions[later] as number)) this.rules.undo(graph.vertices[--this.cursor] as number);
     graph.move(later, earlier);
@@ -160,7 +166,8 @@ export class Solver {
     const top = this.levelOf(conflict);
     const proof = { edges: [] as number[], clauses: [broken] };
     const seen = new Set<number>();
-    const [ofTop, earlier]: [Choice[], Choice[]] = [[], []];
+    const ofTop: Choice[] = [];
+    const earlier: Choice[] = [];
     const include = (edges: readonly number[]): void => {
       effort.spend(CHOICE_STEPS + 8 * edges.length + ofTop.length);
       for (const edge of edges) {

@@ -27,13 +27,12 @@ export function runStore(draw: Draw, store: Store, { count, clients, keys, isLis
   const views = committed.map(() => [...committed]);
   const open = new Map<number, { transaction: Transaction; view?: readonly number[]; isDone?: boolean }>();
   const history: Transaction[] = [];
-  let [index, value] = [0, 0];
+  let index = 0;
+  let value = 0;
   const access = (): Step[] => {
     const key = `k${draw(keys)}`;
-    const [read, write]: [Step, Step] = [
-      ['r', key, null],
-      [isList ? 'append' : 'w', key, ++value],
-    ];
+    const read: Step = ['r', key, null];
+    const write: Step = [isList ? 'append' : 'w', key, ++value];
     return [[read], [read], [write], [read, write]][draw(4)] as Step[];
   };
   const commit = ({ process, steps }: Transaction, view: readonly number[]): boolean => {

@@ -21,7 +21,11 @@ export const plans: Readonly<Record<string, DirectedPlan>> = {
     limits: { minOkDuringFaults: 0 },
     faults: [4000, 12_000, 20_000].map((atMs, i) => ({
       id: `f${i + 1}`,
-      ...{ kind: 'drop', from: ['c0', 'c1'], to: 'nodes', when: { atMs }, forMs: 5000 },
+      kind: 'drop',
+      from: ['c0', 'c1'],
+      to: 'nodes',
+      when: { atMs },
+      forMs: 5000,
     })),
   },
 };

@@ -70,7 +70,10 @@ export const etcd: System = defineSystem({
     if (!isJsonObject(body)) return undefined;
     const leads = body['raftState'] === 'StateLeader';
     return {
-      ...{ role: leads ? 'leader' : 'follower', leads, epoch: Number(body['term']), atomic: true },
+      role: leads ? 'leader' : 'follower',
+      leads,
+      epoch: Number(body['term']),
+      atomic: true,
       progress: { committed: Number(body['commit']) },
       state: { index: Number(body['revision']), hash: String(body['keysHash']) },
       ...(Array.isArray(body['voters']) && { voters: body['voters'].map(String) }),

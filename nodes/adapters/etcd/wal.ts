@@ -18,7 +18,8 @@ export function readWal(folder: string): NodeLog | undefined {
     if (type === recordTypes.state) committed = numberIn(fields, 3);
     if (type === recordTypes.snapshot) {
       // A leader's snapshot replaces a log that lacks its last entry.
-      const [index, term] = [numberIn(fields, 1), numberIn(fields, 2)];
+      const index = numberIn(fields, 1);
+      const term = numberIn(fields, 2);
       if (!entries.some((entry) => entry.index === index && entry.term === term)) entries.length = 0;
     }
     if (type !== recordTypes.entry) continue;
@@ -40,7 +41,8 @@ function* recordsIn(files: readonly string[]): Generator<{ type: number; data: U
       if (length === 0) break;
       const fields = fieldsOf(bytes.subarray(at + 8, at + 8 + length));
       if (fields === undefined) return;
-      const [type, data] = [numberIn(fields, 1), bytesIn(fields, 3)];
+      const type = numberIn(fields, 1);
+      const data = bytesIn(fields, 3);
       crc = type === recordTypes.crc ? numberIn(fields, 2) : crc32c(data, crc);
       if (crc !== numberIn(fields, 2)) return;
       yield { type, data };
@@ -65,7 +67,8 @@ function fieldsOf(bytes: Uint8Array): Fields | undefined {
     return value;
   };
   while (at < bytes.length) {
-    const [key, value] = [varint(), varint()];
+    const key = varint();
+    const value = varint();
     const isBytes = key % 8 === 2;
     if (!isBytes && key % 8 !== 0) return undefined;
     fields.set(key >> 3, isBytes ? bytes.subarray(at, at + value) : value);

@@ -26,7 +26,15 @@ function openNetwork(config: JsonObject = {}, setUp: readonly JsonObject[] = [])
   const events: TraceEvent[] = [];
   const state = {};
   const router = new StdioRouter({
-    ...{ nodes: ['n1', 'n2'], config, workload: 'test', seed: 1, state, table, clock, isTraced: true, traceZeroMs: 0 },
+    nodes: ['n1', 'n2'],
+    config,
+    workload: 'test',
+    seed: 1,
+    state,
+    table,
+    clock,
+    isTraced: true,
+    traceZeroMs: 0,
     open: (network) => new MaelstromProtocol(network, () => setUp),
     filter: (line) => line.replaceAll('hunter2', '***'),
     trace: (event) => events.push(event),
@@ -58,7 +66,14 @@ function openNetwork(config: JsonObject = {}, setUp: readonly JsonObject[] = [])
   const results: RpcResult[] = [];
   const rpc = openRpc({ connect: (node) => router.connect('c1', node), state });
   return {
-    ...{ router, failures, events, start, started, results, rpc, table },
+    router,
+    failures,
+    events,
+    start,
+    started,
+    results,
+    rpc,
+    table,
     ask: (node: string) => rpc.call(node, { type: 'read' }, (result) => results.push(result)),
     rule: (from: string, to: string, rule: LinkRule) => table.apply(`${from}>${to} ${rule.kind}`, 0, [{ link: { from, to }, rule }]),
     run: () => loop.run(),
@@ -150,7 +165,8 @@ describe('routing', () => {
 
   it('greets a restarted node again, and lets its peers wait for the handshake', () => {
     const { start, ask, results, run } = openNetwork({}, [{ type: 'topology' }]);
-    const [n1, n2] = [start('n1'), start('n2')];
+    const n1 = start('n1');
+    const n2 = start('n2');
     for (const node of [n1, n1, n2, n2]) node.reply();
     ask('n2');
     n2.exited();
@@ -242,7 +258,8 @@ describe('mistakes', () => {
   });
 
   it('refuses a line without an end, and a trace event that is not JSON', () => {
-    const [long, traced] = [openPair(), openPair()];
+    const long = openPair();
+    const traced = openPair();
     for (let i = 0; i < 17; i += 1) long.n1.output('x'.repeat(MIB));
     traced.n1.logged('FAULTLINE_TRACE term=2');
     expect(long.failures[0]?.message).toMatch(/more than 16 MiB/);

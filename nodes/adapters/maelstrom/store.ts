@@ -31,7 +31,8 @@ export function writeStoreFiles(run: RecordedTest): void {
   writeHistory(run);
   mkdirSync(join(dir, 'node-logs'), { recursive: true });
   for (const node of plan.system.nodes) {
-    const [log, copy] = [join(dir, 'logs', `${node}.log`), join(dir, 'node-logs', `${node}.log`)];
+    const log = join(dir, 'logs', `${node}.log`);
+    const copy = join(dir, 'node-logs', `${node}.log`);
     if (existsSync(log)) copyFileSync(log, copy, constants.COPYFILE_FICLONE);
     else writeFileSync(copy, '');
   }

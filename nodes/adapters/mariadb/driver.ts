@@ -25,7 +25,8 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
     language: 'sql',
     urlInImage(env) {
       const setting = (name: string): string | undefined => env[`MARIADB_${name}`] || env[`MYSQL_${name}`] || undefined;
-      const [user, password] = [setting('USER'), setting('PASSWORD')];
+      const user = setting('USER');
+      const password = setting('PASSWORD');
       const login = user !== undefined && password !== undefined ? [user, password] : ['root', setting('ROOT_PASSWORD') ?? []].flat();
       return `mysql://${login.map(encodeURIComponent).join(':')}@{address}/${encodeURIComponent(setting('DATABASE') ?? 'mysql')}`;
     },
@@ -128,7 +129,11 @@ function resultSetsOf(results: unknown, fields: readonly (FieldPacket | FieldPac
 }
 
 /** The types of columns in the protocol. */
-const [DECIMAL, FLOAT, BIGINT, BIT, JSON_TYPE] = [246, 4, 8, 16, 245];
+const DECIMAL = 246;
+const FLOAT = 4;
+const BIGINT = 8;
+const BIT = 16;
+const JSON_TYPE = 245;
 /** The server prints this many digits of a FLOAT, but sends all its bits for a statement with parameters. */
 const FLOAT_DIGITS = 6;
 

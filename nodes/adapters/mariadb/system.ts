@@ -99,7 +99,8 @@ export async function setUp(launch: Configured<NodeLaunch, MariadbConfig>, clust
   // A database is a folder.
   await cluster.run(node, { file: 'mkdir', args: ['-p', join(dataFolder, 'mariadb', 'faultline')] });
   // InnoDB can recover its files only after it has once closed them in order.
-  const [file, args] = [programOf(config), [...argumentsOf(launch), '--bootstrap']];
+  const file = programOf(config);
+  const args = [...argumentsOf(launch), '--bootstrap'];
   const tables = otherPorts === undefined ? undefined : systemTablesOf(file);
   const withTables = `{ echo 'create database if not exists mysql;'; echo 'use mysql;'; cat "$0"; } | "$@"`;
   await cluster.run(node, tables === undefined ? { file, args } : { file: 'sh', args: ['-c', withTables, tables, file, ...args] });

@@ -15,7 +15,7 @@ const powerCuts: DirectedPlan = {
   workload: { name: 'kv', mix: { get: 60, put: 40 } },
   phases: { safetyMs: 12_000 },
   limits: { minOkDuringFaults: 0 },
-  faults: [3000, 8000].map((atMs, i) => ({ id: `f${i + 1}`, ...{ kind: 'power-cut', target: 'all', when: { atMs }, forMs: 500 } })),
+  faults: [3000, 8000].map((atMs, i) => ({ id: `f${i + 1}`, kind: 'power-cut', target: 'all', when: { atMs }, forMs: 500 })),
 };
 
 /** An unmodified nats-server (2.9 or newer) from the PATH: a key-value bucket of JetStream with up to three replicas. */

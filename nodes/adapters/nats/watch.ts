@@ -54,7 +54,8 @@ function consumerOf(nats: NatsConnection, manager: JetStreamManager): OpenStream
   return async (from, emit, signal) => {
     const inbox = `_INBOX.${crypto.randomUUID()}`;
     const silence = setTimeout(() => emit(new Error('the consumer is silent')), 3 * HEARTBEAT_MS);
-    let [delivered, next] = [0, from];
+    let delivered = 0;
+    let next = from;
     const subscription = nats.subscribe(inbox, {
       callback(failure, message) {
         if (failure !== null) return emit(failure);
@@ -77,8 +78,13 @@ function consumerOf(nats: NatsConnection, manager: JetStreamManager): OpenStream
       subscription.unsubscribe();
     });
     await manager.consumers.add(stream, {
-      ...{ deliver_subject: inbox, deliver_policy: 'by_start_sequence', opt_start_seq: from, ack_policy: 'none' },
-      ...{ idle_heartbeat: HEARTBEAT_MS * 1e6, num_replicas: 1, mem_storage: true },
+      deliver_subject: inbox,
+      deliver_policy: 'by_start_sequence',
+      opt_start_seq: from,
+      ack_policy: 'none',
+      idle_heartbeat: HEARTBEAT_MS * 1e6,
+      num_replicas: 1,
+      mem_storage: true,
     });
   };
 }

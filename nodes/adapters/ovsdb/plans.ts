@@ -16,7 +16,11 @@ export const plans: Readonly<Record<string, DirectedPlan>> = {
     limits: { minOkDuringFaults: 0 },
     faults: [2000, 7000, 12_000].map((atMs, i) => ({
       id: `f${i + 1}`,
-      ...{ kind: 'hold', from: 'followers', to: 'leader', when: { atMs }, forMs: 3000 },
+      kind: 'hold',
+      from: 'followers',
+      to: 'leader',
+      when: { atMs },
+      forMs: 3000,
     })),
   },
   'leader-reads': {
@@ -29,8 +33,8 @@ export const plans: Readonly<Record<string, DirectedPlan>> = {
     phases: { safetyMs: 20_000 },
     limits: { minOkDuringFaults: 0 },
     faults: [2000, 8000, 14_000].flatMap((atMs, i) => [
-      { id: `f${2 * i + 1}`, ...{ kind: 'drop', from: others, to: 'leader', when: { atMs }, forMs: 4000 } },
-      { id: `f${2 * i + 2}`, ...{ kind: 'partition', shape: 'isolate', target: 'leader', when: { atMs }, forMs: 4000 } },
+      { id: `f${2 * i + 1}`, kind: 'drop', from: others, to: 'leader', when: { atMs }, forMs: 4000 },
+      { id: `f${2 * i + 2}`, kind: 'partition', shape: 'isolate', target: 'leader', when: { atMs }, forMs: 4000 },
     ]),
   },
   'hole-in-log': {

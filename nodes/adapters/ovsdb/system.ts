@@ -96,7 +96,10 @@ export const ovsdb: System = defineSystem({
     if (failed === true) return { role: 'failed', leads: false, halted: true };
     const hash = createHash('sha256').update(JSON.stringify(data)).digest('hex').slice(0, 16);
     return {
-      ...{ role: String(role), leads: role === 'leader', epoch: Number(term), atomic: true },
+      role: String(role),
+      leads: role === 'leader',
+      epoch: Number(term),
+      atomic: true,
       ...(typeof applied === 'number' && data !== null && { state: { index: applied, hash } }),
     };
   },

@@ -76,9 +76,16 @@ export async function connect(
   const library = await import('ioredis');
   const connection = new library.Redis({
     ...options,
-    ...{ host, port, lazyConnect: true, disableClientInfo: true, enableReadyCheck: false },
+    host,
+    port,
+    lazyConnect: true,
+    disableClientInfo: true,
+    enableReadyCheck: false,
     // Nothing is repeated: a repeated write would have a second effect.
-    ...{ retryStrategy: () => null, maxRetriesPerRequest: 0, autoResendUnfulfilledCommands: false, enableOfflineQueue: false },
+    retryStrategy: () => null,
+    maxRetriesPerRequest: 0,
+    autoResendUnfulfilledCommands: false,
+    enableOfflineQueue: false,
   });
   // Only this event says why a login has failed, or that the library has stayed in database 0. Later, each command reports its own error.
   let failure: unknown;

@@ -27,7 +27,8 @@ export const client: System['client'] = keyValueClient<Session, { value: Json; v
           ifReset('refused'),
         ),
     writeIf(session, key, value, { version }) {
-      const [path, data] = [pathOf(key), JSON.stringify(value)];
+      const path = pathOf(key);
+      const data = JSON.stringify(value);
       return (version === undefined ? session.create(path, data) : session.set(path, data, version)).catch(ifReset('reset'));
     },
     close: (session) => session.close(),

@@ -39,7 +39,10 @@ export const plans: Readonly<Record<string, DirectedPlan>> = {
     faults: [
       { id: 'f1', kind: 'partition', shape: 'isolate', target: 'leader', when: { atMs: 1000 }, forMs: 5000 },
       {
-        ...{ id: 'f2', kind: 'kill', target: 'trigger', forMs: 1000 },
+        id: 'f2',
+        kind: 'kill',
+        target: 'trigger',
+        forMs: 1000,
         when: { event: 'file', match: { call: 'create', file: '*currentEpoch.tmp', node: '@f1' }, withinMs: 10_000, after: 'f1' },
       },
     ],

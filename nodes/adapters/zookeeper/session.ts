@@ -100,7 +100,8 @@ export class Session {
     this.#xid += 1;
     const reply = await this.#exchange(int(this.#xid), int(opCode), ...fields);
     // The header is the request's xid, a zxid and an error code.
-    const [xid, code] = [reply.readInt32BE(0), reply.readInt32BE(12)];
+    const xid = reply.readInt32BE(0);
+    const code = reply.readInt32BE(12);
     if (xid !== this.#xid) throw new Error(`expected the reply to request ${this.#xid}, got that to ${xid}`);
     if (code === refusal) return undefined;
     if (refusals.has(code)) throw Object.assign(new Error(refusals.get(code)), { status: 503 });

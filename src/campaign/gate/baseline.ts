@@ -255,7 +255,8 @@ export class BaselineComparison {
     const ofSuite = this.#limit[ratio] ?? defaultRatios[ratio];
     const allowedIfIdle = this.#comparesMedians ? median(stored) * ofSuite : allowedOf(figure, groups, ofSuite);
     const allowedValue = allowedIfIdle * (atLeast ? 1 : 1 + moreCpu);
-    const [low, high] = [format(smallest(groups)), format(largest(groups))];
+    const low = format(smallest(groups));
+    const high = format(largest(groups));
     const ratioNow = (measured ?? 0) / median(groups);
     // The ratio is only shown for times that became longer.
     const times = !atLeast && ratioNow >= 1.1 && Number.isFinite(ratioNow) ? `${ratioNow.toFixed(1)} times as long as the ` : '';
@@ -283,7 +284,8 @@ export class BaselineComparison {
 }
 
 function medianCpu(others: readonly (number | null)[], waiting: readonly (number | null)[]): CpuUse | undefined {
-  const [ofOthers, ofWaiting] = [measuredOf(others), measuredOf(waiting)];
+  const ofOthers = measuredOf(others);
+  const ofWaiting = measuredOf(waiting);
   if (ofOthers.length === 0) return undefined;
   return { others: median(ofOthers), waiting: ofWaiting.length === 0 ? null : median(ofWaiting) };
 }

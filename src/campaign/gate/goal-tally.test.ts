@@ -5,7 +5,11 @@ import { checkCampaign, describeOpenGoals, Gate } from './gate.ts';
 import { GoalTally } from './goal-tally.ts';
 
 const kill = (place: string, evidence?: string): Goal => ({
-  ...{ what: `${place} is killed under load`, test: 'kills', place, required: true, advice: 'Raise the rate' },
+  what: `${place} is killed under load`,
+  test: 'kills',
+  place,
+  required: true,
+  advice: 'Raise the rate',
   ...(evidence !== undefined && { evidence }),
 });
 const noLoad: Goal = { what: 'operations of the load succeed', test: 'load', required: true, advice: 'Try the client' };

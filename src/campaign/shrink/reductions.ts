@@ -468,7 +468,8 @@ async function closeGaps(search: Search): Promise<void> {
   // From the end, so that earlier moments do not move.
   for (let at = momentsOf(search.best).length - 1; at >= 0; at -= 1) {
     const moments = [0, ...momentsOf(search.best)];
-    const [from, to] = [moments[at] ?? 0, moments[at + 1] ?? 0];
+    const from = moments[at] ?? 0;
+    const to = moments[at + 1] ?? 0;
     const gap = to - from;
     await search.attemptAny(
       [SHORT_GAP_MS, gap / 4, gap / 2]

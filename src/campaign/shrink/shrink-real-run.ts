@@ -212,7 +212,12 @@ class RealTrials {
     const watch = setInterval(look, WATCH_MS);
     look();
     await runCampaign({
-      ...{ runs: listRuns(new Array(count).fill(run)), root, jobs, keepsLatest: true, stopOnViolation: false, ...defined({ environment }) },
+      runs: listRuns(new Array(count).fill(run)),
+      root,
+      jobs,
+      keepsLatest: true,
+      stopOnViolation: false,
+      ...defined({ environment }),
       signal: end.signal,
       observer: {
         failed: (message) => process.stderr.write(`faultline: ${message}\n`),

@@ -53,7 +53,9 @@ export function openBackwardsPool({ subject, jobs }: SeedPoolOptions): SeedPool 
   const runner = new SeedRunner(subject);
   const waiting: (() => void)[] = [];
   let running: (() => void)[] = [];
-  let [count, limit, countBefore] = [0, Number.MAX_SAFE_INTEGER, 0];
+  let count = 0;
+  let limit = Number.MAX_SAFE_INTEGER;
+  let countBefore = 0;
   const timer = setInterval(() => {
     // Jobs begin once no more are being added.
     if (running.length === 0 && count === countBefore) running = waiting.splice(0, jobs);

@@ -128,7 +128,12 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
     });
   if (jobs === undefined)
     return await runLocally({
-      ...{ ...expansion, ...common, reproduce, askGate, found, ...defined({ keepRunning: hold }) },
+      ...expansion,
+      ...common,
+      reproduce,
+      askGate,
+      found,
+      ...defined({ keepRunning: hold }),
       started: (dir) => observer.started?.(position, dir),
       control: ({ interrupt, progress }) => running(interrupt, progress),
     });

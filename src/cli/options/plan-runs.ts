@@ -119,7 +119,8 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   requireFewRuns(jobs.length, shard);
   if (jobs.length > QUIET_RUNS_MAX) process.stderr.write(`faultline: making the plans of ${plural(jobs.length, 'run')}\n`);
   const expand = expanderOf(suite, flags, world, subject.systems);
-  const [inSelection, inShard] = [countByEntry(selected), countByEntry(jobs)];
+  const inSelection = countByEntry(selected);
+  const inShard = countByEntry(jobs);
   const selectedEntries = entries.filter((entry) => inSelection(entry) > 0);
   requirePossibleFaults(subject, selectedEntries, flags, world);
   // If only some runs of an entry are repeated, limits that need all of its runs are left to `merge`.

@@ -90,7 +90,9 @@ function shardOfSlurm(environment: Environment): Shard {
   const id = read('ID');
   if (environment[explicit.count] !== undefined)
     return validShard({ index: id, count: numberIn(environment, explicit.count, 'Slurm') }, 'Slurm');
-  const [least, greatest, step] = [read('MIN'), read('MAX'), read('STEP')];
+  const least = read('MIN');
+  const greatest = read('MAX');
+  const step = read('STEP');
   const count = Math.floor((greatest - least) / step) + 1;
   // One task, or a list with gaps, repeats parts of another array. Its own size would give this task other seeds.
   if (count === 1 || (environment['SLURM_ARRAY_TASK_COUNT'] !== undefined && read('COUNT') !== count))

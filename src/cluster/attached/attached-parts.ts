@@ -183,7 +183,12 @@ export class AttachedParts {
     const { ready, status } = system.services[0].probes;
     const { clock, signal, outages, observers } = this;
     const context = {
-      ...{ attachment, readyTimeoutMs, clock, signal, outages, observers },
+      attachment,
+      readyTimeoutMs,
+      clock,
+      signal,
+      outages,
+      observers,
       probe: (node: NodeId, timeoutMs?: Ms) => this.probe(node, ready ?? status, timeoutMs),
       setRunning: (node: NodeId, isRunning: boolean) => this.proxies.setRunning(node, isRunning),
     };
@@ -224,7 +229,10 @@ export class AttachedParts {
         for (const observer of this.observers) observer.heard?.(thread, node);
       },
       failed: this.drive.abandon,
-      ...{ peerPort: none, sidecarPort: none, diallerOf: none, sent: none },
+      peerPort: none,
+      sidecarPort: none,
+      diallerOf: none,
+      sent: none,
     };
     return new Promise((resolve, reject) =>
       openProxies(options, (error, proxies) => {

@@ -9,11 +9,13 @@ it('agrees with a plain set of blocks', () => {
   );
   const steps = fc.array(fc.tuple(fc.boolean(), offset, offset, offset, fc.nat(3)), { maxLength: 30 });
   const property = fc.property(steps, (all) => {
-    const [blocks, set] = [new Blocks(), new Set<number>()];
+    const blocks = new Blocks();
+    const set = new Set<number>();
     for (const [adds, from, to, asked, moreCount] of all) {
       blocks[adds ? 'add' : 'remove'](from, to);
       for (let block = 0; block <= 12; block += 1) {
-        const [start, end] = [block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES];
+        const start = block * BLOCK_BYTES;
+        const end = (block + 1) * BLOCK_BYTES;
         if (adds && Math.max(from, start) < Math.min(to, end)) set.add(block);
         if (!adds && from <= start && end <= to) set.delete(block);
       }

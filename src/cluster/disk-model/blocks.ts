@@ -49,7 +49,8 @@ export class Blocks {
 
   copy(): Blocks {
     const copy = new Blocks();
-    [copy.#bounds, copy.#count] = [[...this.#bounds], this.#count];
+    copy.#bounds = [...this.#bounds];
+    copy.#count = this.#count;
     return copy;
   }
 
@@ -77,7 +78,8 @@ export class Blocks {
 
   #set(first: number, end: number, isIn: boolean): void {
     if (end <= first) return;
-    const [before, upToEnd] = [this.#countUpTo(first - 1), this.#countUpTo(end)];
+    const before = this.#countUpTo(first - 1);
+    const upToEnd = this.#countUpTo(end);
     const differs = (count: number): boolean => (count % 2 === 1) !== isIn;
     const added = [...(differs(before) ? [first] : []), ...(differs(upToEnd) ? [end] : [])];
     const removed = this.#bounds.splice(before, upToEnd - before, ...added);

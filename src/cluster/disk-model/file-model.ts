@@ -129,9 +129,14 @@ export class FileModel {
 
   /** Gives this empty file the state of another one, whose bytes it has already. */
   copyFrom(other: FileModel): void {
-    [this.#allocated, this.#written] = [other.#allocated.copy(), other.#written.copy()];
-    [this.#changes, this.#pageMarks, this.#ends] = [[...other.#changes], new Map(other.#pageMarks), other.#ends];
-    [this.#changeCount, this.#replacedBytes, this.#blocksMark] = [other.#changeCount, other.#replacedBytes, other.#blocksMark];
+    this.#allocated = other.#allocated.copy();
+    this.#written = other.#written.copy();
+    this.#changes = [...other.#changes];
+    this.#pageMarks = new Map(other.#pageMarks);
+    this.#ends = other.#ends;
+    this.#changeCount = other.#changeCount;
+    this.#replacedBytes = other.#replacedBytes;
+    this.#blocksMark = other.#blocksMark;
   }
 
   /** A copy of all bytes, or of those in a range that the file has. */
@@ -302,7 +307,8 @@ export class FileModel {
   #cut(cut: FileCut): FileLoss {
     const changes = this.#changes;
     const countAt = (mark: number): number => Math.min(changes.length, Math.max(0, mark - this.durableMark));
-    const [committed, blocks] = [countAt(this.#committedMarkMax), countAt(this.#blocksMark)];
+    const committed = countAt(this.#committedMarkMax);
+    const blocks = countAt(this.#blocksMark);
     const kept = countAt(cut.mark);
     const tornAt = kept + this.durableMark === cut.mark && cut.tornBytes ? (changes[kept]?.offset ?? 0) + cut.tornBytes : 0;
     const resized = changes.findLastIndex(({ type }, i) => type === 'resize' && i < blocks) + 1;
@@ -327,7 +333,8 @@ export class FileModel {
     const isKeptClear = ({ type }: Change, i: number): boolean => type !== 'write' && i < Math.max(lengthCount, blocks);
     const loss = this.#undo(length, keptUpTo, isKeptClear);
     this.#forget(changes.length);
-    [this.#committedMarkMax, this.#chosen] = [Number.POSITIVE_INFINITY, undefined];
+    this.#committedMarkMax = Number.POSITIVE_INFINITY;
+    this.#chosen = undefined;
     return loss;
   }
 
@@ -342,7 +349,8 @@ export class FileModel {
       const { type, offset, size, replaced, lengthBefore } = change;
       if (type === 'resize' && !isKeptClear(change, i)) loss = { ...loss, offset };
       for (const page of pagesOf(offset, offset + size).reverse()) {
-        const [start, end] = [Math.max(offset, page), Math.min(offset + size, page + BLOCK_BYTES)];
+        const start = Math.max(offset, page);
+        const end = Math.min(offset + size, page + BLOCK_BYTES);
         const from = Math.max(start, Math.min(end, keptUpTo(i, page)));
         const to = Math.max(from, Math.min(end, length));
         if (from < to && isKeptClear(change, i) && !(page < offset && this.#leavesRest(change))) cleared.push([from, to]);

@@ -160,9 +160,11 @@ function orderOf(entries: readonly NameEntry[]): Order {
   const subdirectories = entries.flatMap(({ before, after }) => [before, after].flatMap((node) => (node?.isDirectory ? node.number : [])));
   const ofMove = directories.length < 2 ? [] : [...directories, ...(subdirectories.length > 0 ? ['tree'] : [])];
   const shared = [...subdirectories, ...ofMove].map(String);
-  const [needs, gives] = [[...shared], [...shared]];
+  const needs = [...shared];
+  const gives = [...shared];
   for (const { directory, name, before, after } of entries) {
-    const [filled, vacated] = [`filled ${directory.number}/${name}`, `vacated ${directory.number}/${name}`];
+    const filled = `filled ${directory.number}/${name}`;
+    const vacated = `vacated ${directory.number}/${name}`;
     const isMoved = before !== undefined && entries.some((other) => other.after === before);
     if (isMoved || after === undefined) needs.push(filled);
     if (before === after) continue;

@@ -118,7 +118,10 @@ function mount(node: NodeId, { folder, storage, settings, content }: Extract<Dis
   });
   if (settings.output !== undefined) recording ??= new Recording(settings.output, () => report({ event: 'overflow' }));
   const watched = new WatchedDisk({
-    ...{ node, armed: watches, holdMaxMs: settings.holdMaxMs, report },
+    node,
+    armed: watches,
+    holdMaxMs: settings.holdMaxMs,
+    report,
     retryHeld: () => session.retryHeld(),
     dropCaches: () => session.withoutCaches(() => {}),
   });

@@ -300,7 +300,8 @@ export class Session {
 
   #sync(inode: Inode, request: Request): undefined {
     const { unique, thread } = request;
-    const [handle, isDataOnly] = [request.u64(0), (request.u32(8) & SYNC_DATA_ONLY) !== 0];
+    const handle = request.u64(0);
+    const isDataOnly = (request.u32(8) & SYNC_DATA_ONLY) !== 0;
     const written = this.#syncWrites.get(thread);
     const range = written?.handle === handle ? written.range : undefined;
     const call = { type: isDataOnly ? 'fdatasync' : 'fsync', inode: inode.number, range } as const;
@@ -318,8 +319,10 @@ export class Session {
   /** On a full disk, a write ends at the first block for which there is no space. */
   #write(inode: Inode, request: Request): Uint8Array[] | undefined {
     const { unique, nodeId } = request;
-    const [offset, size] = [request.u64(8), request.u32(16)];
-    const [bytes, isDirect] = [request.body.subarray(40, 40 + size), (request.u32(32) & O_DIRECT) !== 0];
+    const offset = request.u64(8);
+    const size = request.u32(16);
+    const bytes = request.body.subarray(40, 40 + size);
+    const isDirect = (request.u32(32) & O_DIRECT) !== 0;
     // The kernel writes a mapping back by itself, also for a killed program. A program could not notice that this has failed.
     const isMapped = (request.u32(20) & WRITE_FROM_CACHE) !== 0;
     const call = { type: 'write', inode: inode.number, offset, bytes, isDirect, isMapped } as const;
@@ -350,7 +353,8 @@ export class Session {
 
   /** One call of the program can be several requests. */
   #noteSyncWrite(request: Request, [from, to]: Range): void {
-    const [handle, earlier] = [request.u64(0), this.#syncWrites.get(request.thread)];
+    const handle = request.u64(0);
+    const earlier = this.#syncWrites.get(request.thread);
     const [earlierFrom, earlierTo] = earlier?.handle === handle ? earlier.range : [from, to];
     this.#syncWrites.set(request.thread, { handle, range: [Math.min(from, earlierFrom), Math.max(to, earlierTo)] });
   }

@@ -17,7 +17,10 @@ function open(seed: number, fileSystem?: 'ext4' | 'posix') {
   const volume = new Volume({ seed, fileSystem, node: 'n1', storage, mode: 0o755, now: () => clock.nowMs, ...owner });
   const at = (name: string) => ({ directory: volume.root, name });
   return {
-    ...{ volume, storage, at, clock },
+    volume,
+    storage,
+    at,
+    clock,
     file: (name: string) => volume.find(at(name)) ?? volume.create(at(name), constants.S_IFREG, owner),
     sync: (inode: Inode) => volume.sync(inode, volume.mark(inode)),
     text: (inode: Inode) => Buffer.from(volume.read(inode, 0, inode.size)).toString('latin1'),
@@ -67,7 +70,8 @@ it('has, after a power cut, names, lengths and bytes that it had at or after the
         expect(listings).toContain(listing());
         listings = [];
         for (const each of volume.root.entries.values()) {
-          const [versions = [], kept] = [contents.get(each), text(each)];
+          const versions = contents.get(each) ?? [];
+          const kept = text(each);
           expect(versions.map(({ length }) => length)).toContain(kept.length);
           expect([...kept].findIndex((byte, at) => versions.every((version) => (version[at] ?? '\0') !== byte))).toBe(-1);
           contents.set(each, [text(each)]);

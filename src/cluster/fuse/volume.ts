@@ -166,7 +166,9 @@ export class Volume {
     if (other.#ext4 !== undefined)
       this.#ext4?.copyFrom(other.#ext4, new Map([...other.#inodes.values()].map((inode) => [inode.file, copyOf(inode).file])));
     for (const [inode, bytes] of other.#dirty) this.#dirty.set(copyOf(inode), bytes);
-    [this.#syncedMark, this.#undoBytes, this.#lastNumber] = [other.#syncedMark, other.#undoBytes, other.#lastNumber];
+    this.#syncedMark = other.#syncedMark;
+    this.#undoBytes = other.#undoBytes;
+    this.#lastNumber = other.#lastNumber;
   }
 
   has(number: number): boolean {

@@ -164,7 +164,14 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
     const scratch = base.kept === undefined ? workFolder : join(runFolder, 'work');
     const assertions = new AssertionFiles(scratch, userOf);
     const machines = createMachines?.({
-      ...{ nodes, system, table, userOf, folder: workFolder, scratch, dialled, failed: base.drive.abandon },
+      nodes,
+      system,
+      table,
+      userOf,
+      folder: workFolder,
+      scratch,
+      dialled,
+      failed: base.drive.abandon,
       dataFolderOf: (node) => foldersOf(node, workFolder).dataFolder,
       assertionsFolderOf: (node) => assertions.folderOf(node),
     });

@@ -40,7 +40,8 @@ describe.skipIf(canMountImages() !== true)('a disk of its own', () => {
 
   it('loses the data of a file that was renamed without an fsync', async () => {
     const disk = await openDisk();
-    const [file, next] = [join(folder, 'state'), join(folder, 'next')];
+    const file = join(folder, 'state');
+    const next = join(folder, 'next');
     for (const isSynced of [true, false, true, false]) {
       writeFileSync(next, 'data');
       if (isSynced) execFileSync('sync', [next]);

@@ -14,7 +14,10 @@ const DATA_BYTES_MAX = 256 * 1024 * 1024;
 /** The instructions cannot write to their page. So they prove that they ran by this soft RLIMIT_RTTIME, of 30,000 years. */
 const PROOF_LIMIT = 10n ** 18n + 1n;
 /** Within the patch, after the instructions: the limit, two offsets of seconds and nanoseconds, and the byte that says which one counts. */
-const [LIMIT_AT, OFFSETS_AT, CHOICE_AT, PATCH_BYTES] = [96, 112, 144, 145];
+const LIMIT_AT = 96;
+const OFFSETS_AT = 112;
+const CHOICE_AT = 144;
+const PATCH_BYTES = 145;
 
 interface Patched {
   readonly memory: number;
@@ -73,7 +76,8 @@ export class GoClocks {
       if (!bytes.includes(GO_MARK)) return 'other';
       if (process.arch !== 'x64') throw new Error('that is possible only on x86-64');
       const places = placesIn(read(memory, vdso) ?? Buffer.alloc(0));
-      const [from, to] = [pointerTo(vdso.start + places.function), pointerTo(vdso.start + places.patch)];
+      const from = pointerTo(vdso.start + places.function);
+      const to = pointerTo(vdso.start + places.patch);
       const at = bytes.indexOf(from);
       if (at < 0) return undefined;
       const patched: Patched = { memory, address: vdso.start + places.patch, choice: 0 };
@@ -114,7 +118,9 @@ function regionsOf(pid: number): { data: Region | undefined; vdso: Region | unde
 
 /** Where `clock_gettime` is in the vDSO, and a place among the section headers whose address ends in the same byte. */
 function placesIn(elf: Buffer): { function: number; patch: number } {
-  const [SHT_DYNSYM, HEADER_BYTES, SYMBOL_BYTES] = [11, 64, 24];
+  const SHT_DYNSYM = 11;
+  const HEADER_BYTES = 64;
+  const SYMBOL_BYTES = 24;
   const headersAt = elf.readUInt32LE(0x28);
   const sections = Array.from({ length: elf.readUInt16LE(0x3c) }, (_, i) => elf.subarray(headersAt + i * HEADER_BYTES));
   const symbols = sections.find((section) => section.readUInt32LE(4) === SHT_DYNSYM);

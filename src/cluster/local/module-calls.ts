@@ -94,7 +94,13 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
     });
     aborts.add(abort);
     const cluster: RunningCluster = {
-      ...{ nodes, config, state, signal, host: '127.0.0.1', hosts, addresses: options.addresses() },
+      nodes,
+      config,
+      state,
+      signal,
+      host: '127.0.0.1',
+      hosts,
+      addresses: options.addresses(),
       ports: (node) => ports(known(node)),
       isUp: (node) => isUp(known(node)),
       async whenUp(node) {

@@ -170,7 +170,13 @@ type SpawnContext = Pick<
 export function spawnOptionsOf(node: NodeId, context: SpawnContext): Omit<SpawnOptions, 'command' | 'heading'> {
   const { clock, runId, output, secrets, sharedMemory, user, machines } = context;
   return {
-    ...{ node, clock, runId, sharedMemory, user, logFile: output.logFile, shownLogFile: output.shownLogFile },
+    node,
+    clock,
+    runId,
+    sharedMemory,
+    user,
+    logFile: output.logFile,
+    shownLogFile: output.shownLogFile,
     ...defined({ filter: secrets?.filter }),
     logPipe: output.lines && { folder: context.workFolder, lines: output.lines },
     wrap: machines && ((command) => machines.wrap(node, command)),

@@ -68,7 +68,8 @@ describe('the output of nodes', () => {
 
 describe('a filtered copy', () => {
   it('replaces a line that is too long by a notice, so that no part of a secret remains', () => {
-    const [from, to] = [join(folder, 'from'), join(folder, 'to')];
+    const from = join(folder, 'from');
+    const to = join(folder, 'to');
     const copy = openFilteredCopy(from, to, filter);
     writeFileSync(from, `before\n${'x'.repeat(FILTERED_LINE_CHARS_MAX)}s3c`);
     // It takes some looks to come so far.

@@ -220,7 +220,8 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
 
 /** A node gets addresses of its own for the others of its service, the nodes of the services that it needs, and those that it can know by a host name. */
 function isToldOf(system: ResolvedSystem, dialler: NodeId, target: NodeId): boolean {
-  const [from, to] = [serviceOf(system, dialler), serviceOf(system, target)];
+  const from = serviceOf(system, dialler);
+  const to = serviceOf(system, target);
   return dialler !== target && (from === to || to.nodes.aliases !== undefined || from.layout.needs.includes(to.name));
 }
 

@@ -315,7 +315,12 @@ function sendRequest(
   return new Promise((resolve, reject) => {
     const { ca, certifiedHost } = credentials;
     const sent = (ca === undefined ? httpRequest : httpsRequest)({
-      ...{ host, port: ports.status, method, path, signal, agent: false },
+      host,
+      port: ports.status,
+      method,
+      path,
+      signal,
+      agent: false,
       // A node's own address differs from run to run, so its certificate names its host.
       ...(ca === undefined
         ? {}

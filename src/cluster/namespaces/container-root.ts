@@ -24,9 +24,17 @@ export interface Entrance {
   readonly gid: number;
 }
 
-const [CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWPID] = [0x2_0000, 0x1000_0000, 0x2000_0000];
-const [MS_RDONLY, MS_NOSUID_NODEV_NOEXEC, MS_REMOUNT, MS_BIND, MS_REC] = [1, 14, 32, 4096, 16_384];
-const [MNT_DETACH, AT_REMOVEDIR, S_IFREG] = [2, 0x200, 0o10_0000];
+const CLONE_NEWNS = 0x2_0000;
+const CLONE_NEWUSER = 0x1000_0000;
+const CLONE_NEWPID = 0x2000_0000;
+const MS_RDONLY = 1;
+const MS_NOSUID_NODEV_NOEXEC = 14;
+const MS_REMOUNT = 32;
+const MS_BIND = 4096;
+const MS_REC = 16_384;
+const MNT_DETACH = 2;
+const AT_REMOVEDIR = 0x200;
+const S_IFREG = 0o10_0000;
 
 export const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 

@@ -141,7 +141,9 @@ function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower
   function startBoot(node: NodeId): Holder {
     const own = ['--pid', '--fork', '--kill-child', '--ipc', '--mount', '--propagation=slave', '--mount-proc'];
     return startHolder({
-      ...{ what: `the PID namespace of ${node}`, cwd: userOf(node)?.cwd, failed: options.failed },
+      what: `the PID namespace of ${node}`,
+      cwd: userOf(node)?.cwd,
+      failed: options.failed,
       ...bootIds?.binding(node),
       prefix: [pathOf('nsenter'), `--target=${network.pidOf(node)}`, '--net', '--uts', '--', pathOf('unshare'), ...own, '--'],
     });

@@ -79,8 +79,14 @@ export function withSystemCalls(calls: readonly SystemCall[], program?: ProgramC
 
 /** After these calls, each change of an owner or of the process's own ids succeeds without an effect. */
 export function ignoringChangesOfIds(): SystemCall[] {
-  const [LOAD, JUMP_IF_EQUAL, RETURN, ALLOW, ERRNO_ZERO] = [0x20, 0x15, 0x06, 0x7fff_0000, 0x0005_0000];
-  const [PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER] = [22, 38, 2];
+  const LOAD = 0x20;
+  const JUMP_IF_EQUAL = 0x15;
+  const RETURN = 0x06;
+  const ALLOW = 0x7fff_0000;
+  const ERRNO_ZERO = 0x0005_0000;
+  const PR_SET_SECCOMP = 22;
+  const PR_SET_NO_NEW_PRIVS = 38;
+  const SECCOMP_MODE_FILTER = 2;
   const calls = changesOfIds[cpu];
   const instructions = [
     [LOAD, 0, 0, 4],

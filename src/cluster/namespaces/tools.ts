@@ -104,7 +104,8 @@ const END_MAX_MS: Ms = 5_000;
 export function startHolder({ what, prefix: [file, ...args], script = '', variables, cwd, failed }: HolderOptions): Holder {
   // While the shell waits for `cat`, it also reaps orphans, as the first process of a PID namespace must.
   const child: ChildProcess = spawn(file, [...args, '/bin/sh', '-ec', `${script}\necho ready; cat; exit`], {
-    ...{ detached: true, cwd },
+    detached: true,
+    cwd,
     env: { ...toolEnvironment(), ...variables },
   });
   let output = '';

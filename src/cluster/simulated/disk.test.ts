@@ -23,7 +23,8 @@ describe('a simulated disk', () => {
     const places = new Set<number>();
     for (let seed = 1; seed <= 30; seed += 1) {
       const toy = createToy({ seed });
-      let [before, after] = ['', ''];
+      let before = '';
+      let after = '';
       drive(toy, (finish) =>
         fill(toy, 6, () =>
           read(toy, (text) => {
@@ -50,7 +51,8 @@ describe('a simulated disk', () => {
     const seen = new Set<boolean>();
     for (let seed = 1; seed <= 60; seed += 1) {
       const toy = createToy({ seed, simulation: { disk: { ...defaultSimulation.disk, tornProbability: 1 } } });
-      const [lost, left]: [lost: { torn?: boolean }[], left: string[]] = [[], []];
+      const lost: { torn?: boolean }[] = [];
+      const left: string[] = [];
       drive(toy, (finish) => {
         toy.run('n1', (env) => {
           for (let piece = 0; piece < 4; piece += 1) env.disk.append('file', Buffer.alloc(10, 'x'), [], () => undefined);
@@ -176,7 +178,8 @@ describe('a simulated disk', () => {
       });
       return { ms: Number(toy.log[0]?.split(' ')[2]), delayed: toy.cluster.disks.effect('f1').calls };
     };
-    const [quick, slow] = [took(0), took(1000)];
+    const quick = took(0);
+    const slow = took(1000);
     expect(quick.delayed).toBe(0);
     expect(slow.delayed).toBe(2);
     expect(slow.ms).toBeGreaterThan(quick.ms + 100);

@@ -17,7 +17,9 @@ describe('a simulated cluster', () => {
       });
       return { said: toy.log, lines: toy.lines, digest: toy.cluster.journal.digest() };
     };
-    const [one, two, other] = [play(1), play(1), play(2)];
+    const one = play(1);
+    const two = play(1);
+    const other = play(2);
     expect(one.said.map((line) => line.split(' ').slice(1).join(' ')).sort()).toEqual(['n2/1 got hello from n1', 'n3/1 got hello from n1']);
     expect(two).toEqual(one);
     expect(other.digest).not.toBe(one.digest);

@@ -67,7 +67,8 @@ export function parseWrongAnswer(fields: JsonObject, rule: string | undefined): 
   const { kind, answer, missed, wrote, witness, further, elsewhere } = objectOf(anomaly);
   const { key: otherKey, write: writeElsewhere } = objectOf(elsewhere);
   const stuck = eventOf(fields['stuck'] ?? operation ?? fields['event']);
-  const [writtenAt, missedAt] = [numberOf(objectOf(wrote)['complete']), numberOf(objectOf(missed)['invoke'])];
+  const writtenAt = numberOf(objectOf(wrote)['complete']);
+  const missedAt = numberOf(objectOf(missed)['invoke']);
   return {
     isOwnRule,
     kind: anomalyKinds.find((each) => each === kind),
@@ -114,7 +115,8 @@ function searchOf({ order, orderOmitted, concurrent, open, whyNot, states, state
     omitted: numberOf(orderOmitted) ?? 0,
     open: eventsOf(concurrent ?? open),
     whyNot: listOf(whyNot).flatMap((item): WhyNot[] => {
-      const [invoke, { next, state = null }] = [eventOf(item), objectOf(item)];
+      const invoke = eventOf(item);
+      const { next, state = null } = objectOf(item);
       return invoke !== undefined && (next === 'impossible' || next === 'no-help') ? [{ invoke, next, state }] : [];
     }),
     states: (statesComplete === false ? [] : listOf(states)).map((item) => {

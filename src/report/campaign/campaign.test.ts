@@ -227,7 +227,9 @@ describe('the page of a campaign', () => {
   it('counts runs that exceed the limit of the list, and lists the first runs of each result', () => {
     const list = new RunList();
     const bare = makeCampaign('violation', [{}, stale(1, 'k1'), { plan: 'other' }]).summary.runs;
-    const [passed, found, other] = [bare[0] ?? expect.fail(), bare[1] ?? expect.fail(), bare[2] ?? expect.fail()];
+    const passed = bare[0] ?? expect.fail();
+    const found = bare[1] ?? expect.fail();
+    const other = bare[2] ?? expect.fail();
     for (let seed = 0; seed < RUNS_LISTED_MAX; seed += 1) list.add({ ...passed, seed }, ['monotonic']);
     for (let seed = 0; seed < 1000; seed += 1) list.add({ ...found, seed });
     list.add(other);

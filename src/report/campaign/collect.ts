@@ -173,7 +173,8 @@ function controlsOf(document: CampaignDocument): ControlRow[] {
   return entries.flatMap(({ name, expect }) => {
     if (expect === undefined) return [];
     const counts = countRuns(document, name);
-    const [found, ran] = [counts.expected, sumOfCounts(counts)];
+    const found = counts.expected;
+    const ran = sumOfCounts(counts);
     const limit = summary.gate?.find(({ limit: which, entry }) => which === 'expected-violation' && entry === name);
     const state = limit?.state ?? (found > 0 ? 'met' : ran === 0 ? 'unmeasured' : 'failed');
     const sentence =

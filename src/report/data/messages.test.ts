@@ -180,8 +180,14 @@ describe('messages of a report whose nodes record arrivals', () => {
     term: 1,
   });
   const receive = (seq: number, at: number, fromSeq: number, node = 'n2'): TraceEvent => ({
-    ...{ node, boot: 1, seq, at, event: 'receive' },
-    ...{ from: 'n1', fromBoot: 1, fromSeq },
+    node,
+    boot: 1,
+    seq,
+    at,
+    event: 'receive',
+    from: 'n1',
+    fromBoot: 1,
+    fromSeq,
   });
   const laterEvent = (seq: number, at: number, node = 'n2'): TraceEvent => ({ node, boot: 1, seq, at, event: 'term', term: 1, from: 0 });
   const collected = (trace: readonly TraceEvent[], more: Partial<Case> = {}) => messagesOf({ ...more, sent: [], trace });
@@ -286,7 +292,12 @@ it('a message to or from a service is drawn to a line of its own, with its conte
   const trace = [exchanged(1, 12, { type: 'cas', isReply: false, from: 3, to: 4 }), exchanged(2, 14, { type: 'cas_ok', isReply: true })];
   const { services, from, to, atUs, untilUs, details, exact } = messagesOf({ sent: [], trace });
   expect({ services, from, to, atUs, untilUs, details, exact }).toEqual({
-    ...{ services: ['seq-kv'], from: [1, nodes.length], to: [nodes.length, 1] },
-    ...{ atUs: [10_000, 12_000], untilUs: [12_000, 14_000], details: ['from 3, to 4', ''], exact: true },
+    services: ['seq-kv'],
+    from: [1, nodes.length],
+    to: [nodes.length, 1],
+    atUs: [10_000, 12_000],
+    untilUs: [12_000, 14_000],
+    details: ['from 3, to 4', ''],
+    exact: true,
   });
 });

@@ -102,7 +102,14 @@ describe('the trace for Perfetto', () => {
   it('leaves out messages beyond its limit with a warning', () => {
     const { plan } = sourceOf({ operationCount: 2, outcome: 'pass' });
     const sends = Array.from({ length: CHROME_MESSAGES_MAX + 5 }, (_, i) => ({
-      ...{ node: 'n1', boot: 1, seq: i + 1, at: i, event: 'send', to: 'n2', type: 'vote', term: i },
+      node: 'n1',
+      boot: 1,
+      seq: i + 1,
+      at: i,
+      event: 'send',
+      to: 'n2',
+      type: 'vote',
+      term: i,
     }));
     const { warnings, text } = written(writeChromeTrace, sourceFrom(plan, [], sends));
     expect(warnings).toEqual([`smoke/20261121T063725.123Z-7: the first 200,000 messages are in the file, 5 are not`]);

@@ -4,20 +4,36 @@ import { hasBrowser } from '../../test-browser.ts';
 import { useBugs } from './test-browser.ts';
 
 const table: BugTable = {
-  ...{ format: 1, build: '', startedAt: '2026-11-21T06:37:25.000Z', seedsMax: 500, secondsMax: 60 },
+  format: 1,
+  build: '',
+  startedAt: '2026-11-21T06:37:25.000Z',
+  seedsMax: 500,
+  secondsMax: 60,
   searches: [{ world: 'simulated', strategy: 'swarm', controlSeeds: 40 }],
   bugs: [
     {
-      ...{ system: 'raft', name: 'stale-read', description: '<img src=x>', source: 'etcd-io/etcd#741, and others', foundBy: [] },
+      system: 'raft',
+      name: 'stale-read',
+      description: '<img src=x>',
+      source: 'etcd-io/etcd#741, and others',
+      foundBy: [],
       results: [
         {
-          ...{ trials: 1, found: 1, broken: 0, seeds: 40, seconds: 4 },
+          trials: 1,
+          found: 1,
+          broken: 0,
+          seeds: 40,
+          seconds: 4,
           first: { checker: 'linearizability', rule: 'not-linearizable', unnoticed: false, reproduce: 'npx faultline run' },
         },
       ],
     },
     {
-      ...{ system: 'raft', name: 'late', description: 'Comes late.', source: '', foundBy: [] },
+      system: 'raft',
+      name: 'late',
+      description: 'Comes late.',
+      source: '',
+      foundBy: [],
       results: [{ trials: 1, found: 0, broken: 0 }],
     },
   ],

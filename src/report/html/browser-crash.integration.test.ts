@@ -6,18 +6,22 @@ import { renderCrashSearch } from './render.ts';
 import { usePages } from './test-browser.ts';
 
 const finding: CrashFinding = {
-  ...{ rule: 'missing-fsync', anomaly: 'missing fsync', kind: 'power-cut', point: 2, headline: 'Missing fsync: <img src=x>' },
+  rule: 'missing-fsync',
+  anomaly: 'missing fsync',
+  kind: 'power-cut',
+  point: 2,
+  headline: 'Missing fsync: <img src=x>',
   operations: [
     { number: 2, text: `write ${'long'.repeat(30)}`, isLost: true },
     { number: 3, text: 'fsync .' },
   ],
-  ...{ lastLine: 'saved 1', loss: ['loses "write log"'], models: { ext4: false, default: true, posix: true } },
-  ...{
-    ending: 'exited with code 1',
-    output: ['<script>alert(1)</script>'],
-    folder: 'finding-1',
-    reproduce: 'npx faultline crash finding-1',
-  },
+  lastLine: 'saved 1',
+  loss: ['loses "write log"'],
+  models: { ext4: false, default: true, posix: true },
+  ending: 'exited with code 1',
+  output: ['<script>alert(1)</script>'],
+  folder: 'finding-1',
+  reproduce: 'npx faultline crash finding-1',
 };
 const result = { operations: 3, points: 4, coveredPoints: 4, coveredByKind: { 'power-cut': 4 }, states: 5, doubts: [], notes: [] };
 

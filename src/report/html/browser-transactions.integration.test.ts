@@ -48,7 +48,9 @@ function endsOfEdges(page: Page, position = 0) {
         })?.textContent;
       return [...cycle.querySelectorAll('.edge')].map((edge) => {
         const boxOf = (part: string) => (edge.querySelector(part) as Element).getBoundingClientRect();
-        const [exit, passage, entry] = [boxOf('.exit'), boxOf('.passage'), boxOf('.entry')];
+        const exit = boxOf('.exit');
+        const passage = boxOf('.passage');
+        const entry = boxOf('.entry');
         const [joint, tip] = edge.querySelector('.upwards') === null ? [entry.top, entry.bottom] : [entry.bottom - 2, entry.top];
         const isJoined = Math.abs(exit.bottom - 2 - passage.top) < 1 && Math.abs(joint - passage.top) < 1;
         return { from: stepAt(exit.top, 'right', exit.left), to: stepAt(tip, 'left', entry.right), isJoined };

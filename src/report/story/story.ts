@@ -175,7 +175,8 @@ function furtherSentences(run: Run, { further }: FindingRows): string[] {
 }
 
 function seenSentence(run: Run, { kind, stuck, missed, otherKey }: FindingRows): string {
-  const [calledMs, endedMs] = [run.startMs(stuck), run.endMs(stuck)];
+  const calledMs = run.startMs(stuck);
+  const endedMs = run.endMs(stuck);
   const ended = run.describe(stuck).outcome === 'open' ? '' : ` at ${formatSeconds(endedMs, 3)}`;
   if (missed === undefined)
     return `${describeCall(run, stuck)} at ${formatSeconds(calledMs, 3)} and ${describeAnswer(run, stuck)}${ended}.${explainAnswer(kind, otherKey)}`;

@@ -139,7 +139,8 @@ function outcomeOf(document: CampaignDocument): { readonly word: string; readonl
   const { outcome, runs, gate = [], violated } = summary;
   const word = outcomeTitle(summary).toUpperCase();
   const counts = countRuns(document);
-  const [count, total] = [counts[outcome], sumOfCounts(counts) - counts.skipped];
+  const count = counts[outcome];
+  const total = sumOfCounts(counts) - counts.skipped;
   const share = `${formatCount(count)} of ${plural(total, 'run')}`;
   // An error outside of all runs is not among the findings below, so it is described here.
   if (outcome === 'pass' || (outcome === 'broken' && count === 0)) return { word, sentence: describeCampaign(document) };

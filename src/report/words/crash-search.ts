@@ -39,7 +39,10 @@ export function summarizeCrashSearch(crash: CrashResult, known: readonly KnownFi
   );
   const coverage = `Covered ${describeCoverage(crash)}.`;
   return {
-    ...{ outcome, crash, ops: { ok: 0, fail: 0, info: 0 }, faults: [] },
+    outcome,
+    crash,
+    ops: { ok: 0, fail: 0, info: 0 },
+    faults: [],
     checkers: { 'crash-points': { verdict: distinct.length > 0 ? 'invalid' : outcome === 'pass' ? 'valid' : 'unknown' } },
     ...(distinct.length > 0 && { findings: distinct }),
     ...(unmatched.length > 0 && { unmatched }),

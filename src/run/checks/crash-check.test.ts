@@ -4,11 +4,19 @@ import { checkCrashes } from './crash-check.ts';
 
 const death = (boot: number) => ({ node: 'n1', boot, how: 'exit code 1', lastLines: ['Error: the log is damaged'] });
 const died = (boot: number, ms: number): HistoryEvent => ({
-  ...{ index: boot, time: ms * 1e6, process: 'nemesis', type: 'info', f: 'node-died' },
+  index: boot,
+  time: ms * 1e6,
+  process: 'nemesis',
+  type: 'info',
+  f: 'node-died',
   value: { node: 'n1', boot, how: 'exit code 1' },
 });
 const fault = (id: string, kind: FaultReport['kind'], beganAtMs: number, more: Partial<FaultReport> = {}): FaultReport => ({
-  ...{ id, kind, beganAtMs, target: ['n1'], state: 'in-force' },
+  id,
+  kind,
+  beganAtMs,
+  target: ['n1'],
+  state: 'in-force',
   ...more,
 });
 const lossOf = (file: string) => ({ lostBytes: 15, torn: false, files: [{ file, lostBytes: 15, offset: 700, torn: false }] });

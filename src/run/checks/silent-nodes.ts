@@ -40,7 +40,8 @@ export function withSilentNodes(
     silences.set(completion.node, completion.error === 'timeout' ? silence : { hasAnswered: true, timeouts: [] });
   }
   const sentences = [...silences].flatMap(([node, { hasAnswered, timeouts }]) => {
-    const [fromMs, toMs] = [(timeouts[0]?.invocation.time ?? 0) / 1e6, (timeouts.at(-1)?.completion.time ?? 0) / 1e6];
+    const fromMs = (timeouts[0]?.invocation.time ?? 0) / 1e6;
+    const toMs = (timeouts.at(-1)?.completion.time ?? 0) / 1e6;
     const isLong = calmMs(fromMs, toMs, faults) >= Math.min(SILENCE_MS, phases.safetyMs / 2);
     if (!hasAnswered || timeouts.length < TIMEOUTS_MIN || !isLong) return [];
     return [`${node} answered none of its last ${timeouts.length} requests, from ${formatSeconds(fromMs)} to ${formatSeconds(toMs)}`];

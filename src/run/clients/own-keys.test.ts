@@ -90,7 +90,8 @@ describe('the keys of an attached run', () => {
 
   it.each(confined)('all have the prefix in $name, and the answers are those of a run without one', (workload) => {
     const property = fc.property(fc.nat(), (seed) => {
-      const [attached, local] = [new Store(), new Store()];
+      const attached = new Store();
+      const local = new Store();
       const { attempt } = wrap(workload, systemWith({ scopedOperations }), (operation) => attached.answer(operation));
       const keys = new Set<string>();
       let memory: Json | undefined;

@@ -105,7 +105,10 @@ class Recovery {
 
   constructor(options: RunPhasesOptions, before: BeforeCrash, done: (result: RunPhasesResult) => void) {
     const { plan, cluster, recorder, workload } = options;
-    [this.#options, this.#before, this.#done, this.#limitMs] = [options, before, done, plan.phases.readyTimeoutMs];
+    this.#options = options;
+    this.#before = before;
+    this.#done = done;
+    this.#limitMs = plan.phases.readyTimeoutMs;
     for (const name of ['set-up', 'safety'])
       recorder.repeat({ index: 0, time: 0, process: 'nemesis', type: 'info', f: 'phase', value: { name } });
     const open = new Map<number, ClientEvent>();
@@ -200,7 +203,8 @@ class Recovery {
 
   async #read(): Promise<void> {
     const { plan, cluster, workload, recorder } = this.#options;
-    const [threads, nodes] = [this.#threads, plan.system.nodes];
+    const threads = this.#threads;
+    const nodes = plan.system.nodes;
     const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
     const again = threads[0]?.continuation.bind(threads[0]);
     for (const operations of rounds.filter(({ length }) => length > 0)) {
@@ -217,7 +221,8 @@ class Recovery {
 
   async #write(): Promise<void> {
     const nodes = nodesForClients(this.#options.plan.system);
-    let [attempt, okCount] = [0, 0];
+    let attempt = 0;
+    let okCount = 0;
     await this.#until('writes did not succeed', async () => {
       const thread = this.#threads[attempt % this.#threads.length];
       const operation = thread?.probeWrite(attempt, undefined);

@@ -292,7 +292,10 @@ class Phases implements RunPhases {
     const isReadOnly = readOnlyOperations(plan, workload);
     const { noteLoad } = disksOf(cluster);
     const activity = new Activity({
-      ...{ plan, clock: cluster.clock, links: cluster.links, errors: clientRulesOf(system).errors },
+      plan,
+      clock: cluster.clock,
+      links: cluster.links,
+      errors: clientRulesOf(system).errors,
       leaders: () => this.#nemesis.leaders(),
       isStopped: (node) => ['down', 'paused'].includes(cluster.state(node)),
       isReadOnly: ({ f, value }) => isReadOnly(f, value),

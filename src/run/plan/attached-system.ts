@@ -127,7 +127,8 @@ function whyNotAttachable(system: ResolvedSystem): string | undefined {
 }
 
 function whyNotSameNodes({ system }: Plan, { nodes }: Attachment): string | undefined {
-  const [planned, given] = [system.nodes.join(', '), Object.keys(nodes).join(', ')];
+  const planned = system.nodes.join(', ');
+  const given = Object.keys(nodes).join(', ');
   if (planned !== given) return `expected the nodes of the plan (${planned}), got ${given}`;
   const changesNodes = system.args.length > 0 || Object.keys(system.variants).length > 0;
   return changesNodes ? 'expected no `args` and no `bug`, because they need nodes that Faultline starts' : undefined;

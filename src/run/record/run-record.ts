@@ -266,7 +266,13 @@ export class RunRecord {
     const remarks = [...this.#logRemarks, ...outcome.remarks];
     const verdictWith = (broken: Error | undefined): RunVerdict => {
       const verdict = buildVerdict({
-        ...{ plan, startedAt: this.#startedAt, history: this.history, faults, goals: this.#goals, remarks, ...ended },
+        plan,
+        startedAt: this.#startedAt,
+        history: this.history,
+        faults,
+        goals: this.#goals,
+        remarks,
+        ...ended,
         scenarios: this.#scenarios,
         service: outcome.service,
         statuses: this.statuses,

@@ -75,7 +75,13 @@ describe('what a run comes to', () => {
 
   it('a violation that a client saw before a fault that the system does not survive, and only that', () => {
     const event = (index: number, ms: number): ClientEvent => ({
-      ...{ index, time: ms * 1e6, process: index, type: 'ok', f: 'get', key: 'k', value: null },
+      index,
+      time: ms * 1e6,
+      process: index,
+      type: 'ok',
+      f: 'get',
+      key: 'k',
+      value: null,
     });
     const history = [event(0, 1000), event(1, 3000)];
     const killed: FaultReport = { ...fault('in-force'), beganAtMs: 2000, isOutside: true };

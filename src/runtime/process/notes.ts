@@ -149,7 +149,9 @@ export interface FileCalls {
   note(fd: number, line: Uint8Array): void;
 }
 
-const [writeAsync, fdatasyncAsync, fsyncAsync] = [promisify(write), promisify(fdatasync), promisify(fsync)];
+const writeAsync = promisify(write);
+const fdatasyncAsync = promisify(fdatasync);
+const fsyncAsync = promisify(fsync);
 
 export const fileCalls: FileCalls = {
   open: (path, flags) => openSync(path, flags, 0o644),

@@ -191,7 +191,8 @@ describe('a node as a process', () => {
   });
 
   it('exchanges messages with its peers, and prints its statistics on SIGUSR2', async () => {
-    const [folder, otherFolder] = [freshFolder(), freshFolder()];
+    const folder = freshFolder();
+    const otherFolder = freshFolder();
     const other = await start(otherFolder, ['--id', 'n2', '--peer', 'n1=127.0.0.1:9']);
     const node = await start(folder, ['--peer', `n2=127.0.0.1:${other.ready.peerPort}`]);
     await vi.waitFor(async () => {

@@ -40,7 +40,9 @@ export function readTls(values: SecurityFlagValues): NodeTls | undefined {
   if (certFile === undefined && keyFile === undefined && caFile === undefined) return undefined;
   if (certFile === undefined || keyFile === undefined || caFile === undefined)
     throw badInput('missing-option', 'TLS needs a certificate, its key and the authority: --tls-cert, --tls-key and --tls-ca');
-  const [cert, key, ca] = [readText('--tls-cert', certFile), readText('--tls-key', keyFile), readText('--tls-ca', caFile)];
+  const cert = readText('--tls-cert', certFile);
+  const key = readText('--tls-key', keyFile);
+  const ca = readText('--tls-ca', caFile);
   const chain = parseCertificates('--tls-cert', certFile, cert);
   const authorities = parseCertificates('--tls-ca', caFile, ca);
   const [own] = chain;

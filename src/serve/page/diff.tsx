@@ -138,7 +138,8 @@ const latencyColumns: readonly Column<LatencyRow>[] = [
 ];
 
 function latencyCell({ before, after }: LatencyRow, field: `${(typeof quantiles)[number]}Ms`): ComponentChildren {
-  const [x, y] = [before?.[field], after?.[field]];
+  const x = before?.[field];
+  const y = after?.[field];
   return [`${x === undefined ? '–' : formatMs(x)} → ${y === undefined ? '–' : formatMs(y)}`, <br />, change(x, y)];
 }
 

@@ -122,7 +122,9 @@ function explanationOf(value: JsonObject): Pick<ShownVerdict, 'headline' | 'lede
 }
 
 function opsOf(ops: JsonObject): ShownVerdict['ops'] {
-  const [ok, fail, info] = [numberAt(ops, 'ok'), numberAt(ops, 'fail'), numberAt(ops, 'info')];
+  const ok = numberAt(ops, 'ok');
+  const fail = numberAt(ops, 'fail');
+  const info = numberAt(ops, 'info');
   return ok === undefined || fail === undefined || info === undefined ? undefined : { ok, fail, info };
 }
 

@@ -50,7 +50,8 @@ describe('RunIndex', () => {
   });
 
   it('reads a run again only if its folder has changed', async () => {
-    const [kept, changed] = [store(1, 'pass'), store(2, undefined)];
+    const kept = store(1, 'pass');
+    const changed = store(2, undefined);
     makeOld(kept);
     makeOld(changed);
     const index = new RunIndex(root);

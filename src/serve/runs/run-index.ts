@@ -195,7 +195,8 @@ export function sortRuns(runs: readonly ListedRun[], { sort, ascending }: RunQue
   if (sort === 'plan') return runs.toSorted((a, b) => sign * (a.plan < b.plan ? -1 : a.plan > b.plan ? 1 : 0));
   // Runs without a value are always last, in both orders.
   return runs.toSorted((a, b) => {
-    const [x, y] = [by(a), by(b)];
+    const x = by(a);
+    const y = by(b);
     if (x === undefined || y === undefined) return x === y ? 0 : x === undefined ? 1 : -1;
     return sign * (x - y);
   });

@@ -23,8 +23,17 @@ it.each(
   ].filter(({ program }) => hasProgram(program)),
 )('watchers of $system resume after a restart and after compactions', async ({ system, kind, mix }) => {
   const suite = {
-    ...{ name: system, system, workload: { name: 'watch', mix }, nodes: 1, concurrency: 4, rate: 100, timeLimit: '4s' },
-    ...{ attemptTimeout: '10s', operationTimeout: '20s', finalReads: '120s', limits: { minOkDuringFaults: 0 } },
+    name: system,
+    system,
+    workload: { name: 'watch', mix },
+    nodes: 1,
+    concurrency: 4,
+    rate: 100,
+    timeLimit: '4s',
+    attemptTimeout: '10s',
+    operationTimeout: '20s',
+    finalReads: '120s',
+    limits: { minOkDuringFaults: 0 },
     nemesis: { schedule: [{ kind, target: 'one', at: '1500ms', for: '200ms' }] },
   };
   writeFileSync(join(folder.path, `${system}.yaml`), JSON.stringify(suite));

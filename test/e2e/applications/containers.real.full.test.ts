@@ -50,8 +50,14 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
     ];
     const layers = [programLayer(['busybox']), files];
     const config = {
-      ...{ Entrypoint: ['/entry'], Cmd: ['httpd', '-f', '-p', '80'], Env: ['GREETING=hello'], WorkingDir: '/srv', StopSignal: 'SIGUSR1' },
-      ...{ Volumes: { '/data': {} }, ExposedPorts: { '80/tcp': {} }, Healthcheck: { Test: ['CMD-SHELL', 'test -e /tmp/started'] } },
+      Entrypoint: ['/entry'],
+      Cmd: ['httpd', '-f', '-p', '80'],
+      Env: ['GREETING=hello'],
+      WorkingDir: '/srv',
+      StopSignal: 'SIGUSR1',
+      Volumes: { '/data': {} },
+      ExposedPorts: { '80/tcp': {} },
+      Healthcheck: { Test: ['CMD-SHELL', 'test -e /tmp/started'] },
     };
     await buildImage(join(project.folder, 'images'), 'store', { layers, config });
     await buildImage(join(project.folder, 'images'), 'bare', { layers, config: { Cmd: ['sleep', '999'] } });

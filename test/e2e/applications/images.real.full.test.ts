@@ -105,8 +105,12 @@ invariants:
           ],
         ],
         config: {
-          ...{ Entrypoint: ['/entry'], Cmd: ['postgres'], Env: [`PATH=${bin}`, 'PGDATA=/pg'], StopSignal: 'SIGINT' },
-          ...{ Volumes: { '/pg': {} }, ExposedPorts: { '5432/tcp': {} } },
+          Entrypoint: ['/entry'],
+          Cmd: ['postgres'],
+          Env: [`PATH=${bin}`, 'PGDATA=/pg'],
+          StopSignal: 'SIGINT',
+          Volumes: { '/pg': {} },
+          ExposedPorts: { '5432/tcp': {} },
         },
       });
       const stdin = { contents: server, resolveDir: fileURLToPath(packageUrl('.')) };

@@ -109,7 +109,8 @@ describe('in simulation', () => {
     const suite = powerCutsOf('b');
     const outcome = async (a: string, b: string) =>
       (await tills.simulate({ a, b: `env: { SYNCS: 'each' }, ${b}` }, { suite })).verdict.outcome;
-    const [ext4, posix] = ["fileSystem: 'ext4'", "fileSystem: 'posix'"];
+    const ext4 = "fileSystem: 'ext4'";
+    const posix = "fileSystem: 'posix'";
     expect([await outcome(ext4, posix), await outcome(posix, ext4), await outcome(posix, '')]).toEqual(['violation', 'pass', 'pass']);
   });
 

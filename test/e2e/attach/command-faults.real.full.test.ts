@@ -146,7 +146,8 @@ it('two seeds and a stored plan each get new keys on the same cluster', async ()
 
 it('no credential of a command or of the environment is stored or shown', async () => {
   const { cwd, attachWith, storedText } = await startAttachedStore();
-  const [written, inherited] = ['x7Kq2mZp9Lw4', 'Vb83nQ0sYe51'];
+  const written = 'x7Kq2mZp9Lw4';
+  const inherited = 'Vb83nQ0sYe51';
   const leak = `echo "denied: postgres://me:${written}@db/ with $DB_PASSWORD"`;
   attachWith({ logs: `while ${leak}; do sleep 0.2; done`, faults: { outage: { ...outage, begin: `${leak} {node}; false` } } });
   const { stdout, stderr } = await startCli(cwd, runArguments, { DB_PASSWORD: inherited }).ended;

@@ -95,10 +95,8 @@ describe('--open', () => {
       writeFileSync(join(bin, opener), `#!/bin/sh\nprintf '%s\\n' "$1" >> '${under('opened')}'\n`, { mode: 0o755 });
     const open = (...args: string[]) =>
       runCliWith({ PATH: `${bin}:${process.env['PATH'] ?? ''}` }, folder.path, ...args, '--open', '--results', 'open');
-    const [two, one] = [
-      writeSuite(folder.path, 'two', ['{ name: good, seeds: 1..2 }']),
-      writeSuite(folder.path, 'one', ['{ name: good, seeds: 1 }']),
-    ];
+    const two = writeSuite(folder.path, 'two', ['{ name: good, seeds: 1..2 }']);
+    const one = writeSuite(folder.path, 'one', ['{ name: good, seeds: 1 }']);
     expect((await open('run', two, '--world', 'simulated')).code).toBe(0);
     expect((await open('run', one, '--world', 'simulated')).code).toBe(0);
     const [first = '', second = '', ...more] = readFileSync(under('opened'), 'utf8').trim().split('\n');

@@ -98,7 +98,8 @@ it('gives a shard every n-th of the sorted, distinct seeds', () => {
 });
 
 it('reads files with a byte order mark, in UTF-16, and with CR line ends', () => {
-  const [file, text] = [join(folder.path, 'encoded'), 'name: grüße\nnodes: 3\n'];
+  const file = join(folder.path, 'encoded');
+  const text = 'name: grüße\nnodes: 3\n';
   const utf16 = () => Buffer.from(`\ufeff${text}`, 'utf16le');
   for (const contents of [`\ufeff${text}`, utf16(), utf16().swap16(), text.replaceAll('\n', '\r')]) {
     writeFileSync(file, contents);

@@ -361,7 +361,8 @@ elif os.listdir(folder) and os.stat('a', dir_fd=folder).st_size == 0: sys.exit('
   });
 
   it('calls a check a hang only after a longer limit', async () => {
-    const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
+    const run = 'echo x >{dir}/a; echo done';
+    const check = 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi';
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
     expect(result, result.stderr).toMatchObject({ code: 1, findings: [{ ending: 'did not end within 3.0 s', isConfirmed: true }] });
   });

@@ -25,7 +25,13 @@ function prepare(settings: object, module = 'system.mjs'): { cwd: string; args: 
     name: 'disk',
     system: fileURLToPath(new URL(`../../../bench/programs/durable/${module}`, import.meta.url)),
     workload: { name: 'register', mix: { read: 50, write: 50 } },
-    ...{ nodes: 1, concurrency: 3, rate: 100, timeLimit: '5m', readyTimeout: '2m', attemptTimeout: '20s', operationTimeout: '20s' },
+    nodes: 1,
+    concurrency: 3,
+    rate: 100,
+    timeLimit: '5m',
+    readyTimeout: '2m',
+    attemptTimeout: '20s',
+    operationTimeout: '20s',
     ...settings,
   };
   writeFileSync(join(cwd, 'suite.yaml'), JSON.stringify(suite));

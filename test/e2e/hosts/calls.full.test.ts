@@ -124,7 +124,8 @@ describe.for(shells)('a host with $shell', ({ transport, isMissing, shell }) => 
 
   it('follows logs until it is closed', async () => {
     const host = await open();
-    const [lines, endings]: [string[], string[]] = [[], []];
+    const lines: string[] = [];
+    const endings: string[] = [];
     const follow = (command: string): void =>
       host.followLogs(
         'n1',

@@ -78,7 +78,8 @@ describe('a request to the server', () => {
       expect([method, status, head.includes('Allow: GET, HEAD')]).toEqual([method, 405, true]);
     }
     for (const path of ['/', storedRun, `${storedRun}/report`, `${storedRun}/download`, `${storedRun}/files/plan.json`, '/nothing']) {
-      const [head, full] = [await get(site.server.port, path, { method: 'HEAD' }), await get(site.server.port, path)];
+      const head = await get(site.server.port, path, { method: 'HEAD' });
+      const full = await get(site.server.port, path);
       expect([path, head.status, head.body]).toEqual([path, full.status, '']);
     }
     const { status } = await get(site.server.port, '/', { headers: 'Content-Length: 5\r\n' });

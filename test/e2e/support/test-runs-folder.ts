@@ -25,8 +25,15 @@ export function storeRun(results: string, { plan = 'smoke', name = '20261121T063
 
 export function planText(name: string, more: object = {}): string {
   return JSON.stringify({
-    ...{ format: 1, name, seed: 7, world: 'local', faults: [], load: { concurrency: 10, ratePerSecond: 200 } },
-    ...{ system: { name: 'raft', nodes: ['n1', 'n2', 'n3'], variants: {} }, workload: { name: 'kv' }, phases: { safetyMs: 20_000 } },
+    format: 1,
+    name,
+    seed: 7,
+    world: 'local',
+    faults: [],
+    load: { concurrency: 10, ratePerSecond: 200 },
+    system: { name: 'raft', nodes: ['n1', 'n2', 'n3'], variants: {} },
+    workload: { name: 'kv' },
+    phases: { safetyMs: 20_000 },
     ...more,
   });
 }
@@ -34,8 +41,15 @@ export function planText(name: string, more: object = {}): string {
 export function verdictText(more: object = {}): string {
   const data = { latency: { get: { count: 500, p50Ms: 1, p95Ms: 2, p99Ms: 5, maxMs: 9 } } };
   return JSON.stringify({
-    ...{ format: 1, outcome: 'pass', seed: 7, durationMs: 20_000, ops: { ok: 900, fail: 90, info: 9 }, faults: [], checkers: {} },
-    ...{ results: { performance: { verdict: 'valid', findings: [], data } }, reproduce: 'npx faultline run --seed 7' },
+    format: 1,
+    outcome: 'pass',
+    seed: 7,
+    durationMs: 20_000,
+    ops: { ok: 900, fail: 90, info: 9 },
+    faults: [],
+    checkers: {},
+    results: { performance: { verdict: 'valid', findings: [], data } },
+    reproduce: 'npx faultline run --seed 7',
     ...more,
   });
 }

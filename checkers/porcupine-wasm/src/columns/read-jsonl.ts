@@ -139,10 +139,12 @@ function mustWriteInCalls({ process, type, f, functions, value, values }: Column
 
 /** Whether all calls have a key or none. `irregular`: some have, or a completion has another key, or a cas does not repeat its argument. */
 function keysOfCalls({ process, type, f, functions, key, keys = [], value }: Columns): 'all' | 'none' | 'irregular' {
-  const [noKey, cas] = [keys.indexOf(''), functions.indexOf('cas')];
+  const noKey = keys.indexOf('');
+  const cas = functions.indexOf('cas');
   if (key === undefined || (keys.length === 1 && cas === -1)) return noKey === -1 ? 'all' : 'none';
   const calls: number[] = [];
-  let [keyed, keyless] = [false, false];
+  let keyed = false;
+  let keyless = false;
   for (let event = 0; event < process.length; event += 1) {
     const who = process[event] as number;
     if (who < 0) continue;

@@ -62,7 +62,8 @@ function readTable(text: string, options: RecordOptions, onRow: (line: number) =
   const body = text.slice(header.offset);
   const reader = new RecordReader(options, 'other');
   let table: Table | undefined;
-  let [line, from] = [header.line, 0];
+  let line = header.line;
+  let from = 0;
   loadModule<typeof import('papaparse')>('#papaparse').parse<string[]>(body, {
     delimiter: header.delimiter,
     newline: '\n',

@@ -29,7 +29,8 @@ const rowsAtOnce = 10_000;
 export function readHistoryFile(path: string, { format, ...options }: FileOptions = {}): RecordedHistory {
   const reader = new HistoryReader(format === undefined || format === 'csv' ? options : { ...options, format });
   let isTable = format === undefined ? undefined : format === 'csv';
-  let [table, pieces] = ['', 0];
+  let table = '';
+  let pieces = 0;
   for (const text of textOf(historyInStore(path) ?? path)) {
     isTable ??= formatOf(text) === undefined && findHeader(text, options.fields) !== undefined;
     pieces += 1;

@@ -18,8 +18,18 @@ export interface EventFields {
   final: unknown;
 }
 
-const [space, quote, backslash, comma, colon, newline, carriageReturn, zero] = [0x20, 0x22, 0x5c, 0x2c, 0x3a, 0x0a, 0x0d, 0x30];
-const [openArray, closeArray, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
+const space = 0x20;
+const quote = 0x22;
+const backslash = 0x5c;
+const comma = 0x2c;
+const colon = 0x3a;
+const newline = 0x0a;
+const carriageReturn = 0x0d;
+const zero = 0x30;
+const openArray = 0x5b;
+const closeArray = 0x5d;
+const openObject = 0x7b;
+const closeObject = 0x7d;
 const minus = 0x2d;
 const exactDigits = 15;
 const depthLimit = 8;
@@ -147,7 +157,9 @@ export class LineParser {
   private object(depth: number): unknown {
     const { bytes } = this;
     const from = this.at - 1;
-    let [open, digits, isInString] = [1, 0, false];
+    let open = 1;
+    let digits = 0;
+    let isInString = false;
     while (open > 0) {
       const byte = bytes[this.at++] as number;
       // A number with an exponent may be an integer that is not exact.

@@ -51,7 +51,9 @@ export class LongEdn {
     const records = new EdnRecords();
     const { splitter, translator } = records;
     let buffer = Buffer.from(translator.bytes.buffer);
-    let [firstLine, lastLine, pieces] = [0, 0, 0];
+    let firstLine = 0;
+    let lastLine = 0;
+    let pieces = 0;
     const takeUnit = (unit: Unit): void => {
       firstLine ||= unit.line;
       lastLine = unit.line;

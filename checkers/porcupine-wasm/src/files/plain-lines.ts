@@ -62,7 +62,8 @@ export function streamPlainLines(
 function streamJson(path: string, events: PlainEvents): string[] {
   const parser = new LineParser();
   const torn: string[] = [];
-  let [line, uncheckedBytes] = [0, 0];
+  let line = 0;
+  let uncheckedBytes = 0;
   for (const { bytes, isUnended } of wholeLines(path, () => line + 1)) {
     uncheckedBytes += bytes.length;
     if (uncheckedBytes > bytesAtOnce) {

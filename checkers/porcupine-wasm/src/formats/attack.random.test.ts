@@ -83,7 +83,8 @@ const mutations = 4_000 * Number(process.env['FUZZ_ROUNDS'] ?? 1);
 
 test.each(formats)('a damaged text of %s is read, or throws a ParseError with a line and column', (format) => {
   const random = randomFrom(11);
-  let [read, refused] = [0, 0];
+  let read = 0;
+  let refused = 0;
   for (let i = 0; i < mutations; i += 1) {
     const text = mutated(random, samples[format]);
     const outcome = attempt(text, random() < 0.5 ? format : undefined);

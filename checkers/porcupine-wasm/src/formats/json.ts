@@ -23,7 +23,8 @@ export function isUnsafeInteger(number: string): boolean {
  */
 export function parseQuotingNumbers(text: string, quote: (number: string) => string | undefined): unknown {
   const token = /"|-?\d[\d.eE+-]*/g;
-  let [quoted, from] = ['', 0];
+  let quoted = '';
+  let from = 0;
   for (let found = token.exec(text); found !== null; found = token.exec(text)) {
     if (found[0] === '"') token.lastIndex = endOfString(text, found.index) ?? text.length;
     else {

@@ -59,7 +59,8 @@ export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Uni
   const isKnown = outcome === 'ok' || outcome === 'fail';
   if (!hasReturned && (outcome === 'ok' || (returned === undefined && type === undefined && (output ?? '') !== '')))
     throw missingField('return', 'the return time of an operation that has a result', record, unit);
-  const [from, to] = [timeOf(call), timeOf(hasReturned && isKnown ? returned : call)];
+  const from = timeOf(call);
+  const to = timeOf(hasReturned && isKnown ? returned : call);
   if (from === undefined || to === undefined || to < from) {
     const expected = 'expected a call time and a return time that is not before it, as plain numbers or in ISO 8601';
     throw errorAt(unit, 0, 'bad-time', `${expected}, got ${excerpt(call)} and ${excerpt(returned)}`);

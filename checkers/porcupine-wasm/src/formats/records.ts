@@ -326,7 +326,8 @@ export class RecordReader {
   /** The argument of a call, or the result of a completion. */
   private valueOf({ record, fields, others }: Mapped, type: unknown, f: unknown, unit: Unit): unknown {
     const role = type === 'ok' ? 'output' : 'input';
-    const [value, specific] = [fields.value, fields[role]];
+    const value = fields.value;
+    const specific = fields[role];
     const isGiven = this.options.fields?.[role] !== undefined;
     const flag = type === 'ok' && this.isBuiltIn ? others.find((name) => isFalse(record[name]) && isSuccessFlag(name)) : undefined;
     if (type === 'ok' && this.isBuiltIn && isRefusable(f) && (specific === false || flag !== undefined)) return false;

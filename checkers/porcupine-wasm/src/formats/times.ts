@@ -63,7 +63,8 @@ export function hasOnlySmallSteps(times: ArrayLike<Time | undefined>, processAt:
   const floors = new Map<number, Time>();
   let latest: Time = beforeAll;
   for (let event = 0; event < times.length; event += 1) {
-    const [time, process] = [times[event], processAt(event)];
+    const time = times[event];
+    const process = processAt(event);
     if (time === undefined || process < 0) continue;
     if (time >= latest) latest = time;
     else if (time < (floors.get(process) ?? beforeAll) || Number(latest) - Number(time) > smallStepNs) return false;

@@ -157,8 +157,10 @@ function cutShort<State>(proof: Proof<State>, pieces: readonly Piece[]): readonl
   for (let from = 0, to = returns.length - 1; from < to; ) {
     const middle = (from + to) >>> 1;
     const ended = endedAt(proof.model, pieces, returns[middle] ?? 0);
-    if (proof.holds(ended)) [shortest, to] = [ended, middle];
-    else from = middle + 1;
+    if (proof.holds(ended)) {
+      shortest = ended;
+      to = middle;
+    } else from = middle + 1;
   }
   return shortest;
 }

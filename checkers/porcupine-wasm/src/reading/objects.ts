@@ -67,7 +67,8 @@ function mayHaveFoundNothing({ type, f, error }: Failure): boolean {
 }
 
 function noteResults({ columns: { process, type, f, functions, value, values }, lines }: ColumnHistory, log: ReadingLog): void {
-  const [invoke, ok] = [eventTypes.indexOf('invoke'), eventTypes.indexOf('ok')];
+  const invoke = eventTypes.indexOf('invoke');
+  const ok = eventTypes.indexOf('ok');
   const decoded = (code = nothing): unknown => (code === nothing ? null : values === undefined ? code : values[code]);
   const calls: (number | undefined)[] = [];
   for (let event = 0; event < lines.length; event += 1) {

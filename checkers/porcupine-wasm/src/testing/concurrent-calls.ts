@@ -102,7 +102,8 @@ function next(model: ContainerShape['model'], items: number[]): number | null {
 /** Changes the answer of a take, swaps two events, or turns a success into a failure. */
 function lieAboutTake(random: RandomNumber, events: HistoryEvent[], take: string, known: readonly number[]): void {
   const at = below(random, events.length);
-  const [event, following] = [events[at], events[at + 1]];
+  const event = events[at];
+  const following = events[at + 1];
   if (event === undefined) return;
   if (event.type === 'ok' && random() < 0.05) events[at] = { ...event, type: 'fail', error: 'refused' };
   else if (event.type === 'ok' && event.f === take && random() < 0.6) {
@@ -160,7 +161,8 @@ export function uniqueSetHistory(random: RandomNumber, shape: UniqueSetShape): H
 /** Adds or removes an element in the answer of a read, swaps two events, or turns a success into a failure. */
 function lieAboutRead(random: RandomNumber, events: HistoryEvent[], known: readonly number[]): void {
   const at = below(random, events.length);
-  const [event, following] = [events[at], events[at + 1]];
+  const event = events[at];
+  const following = events[at + 1];
   if (event === undefined) return;
   if (event.type === 'ok' && event.f === 'read') {
     const seen = event.value as number[];

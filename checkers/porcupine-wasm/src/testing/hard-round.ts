@@ -40,7 +40,9 @@ export function hardRound(name: ModelName, seed: number): HardRound {
     known.set(until, isExplained);
     return isExplained;
   };
-  let [foundNarrow, refutedWithReuse, isInvalid] = [false, false, false];
+  let foundNarrow = false;
+  let refutedWithReuse = false;
+  let isInvalid = false;
   // There is only one key, so its verdict is that of the whole history.
   for (const part of partition(model, history)) {
     if (part.candidates.length === 0) continue;

@@ -110,7 +110,8 @@ function staleOf(random: RandomNumber, model: ModelName, { answered, invoked }: 
     case 'stack':
     case 'priority-queue': {
       const takes = answered.filter(({ f, value }) => (f === 'dequeue' || f === 'pop') && value !== null);
-      const [a, b] = [pick(random, takes), pick(random, takes)];
+      const a = pick(random, takes);
+      const b = pick(random, takes);
       return a === b || a === undefined || b === undefined ? undefined : { at: a.complete, value: b.value };
     }
     case 'set': {

@@ -401,7 +401,8 @@ export class CountTree {
     if (from >= to) return;
     let left = from + this.size;
     let right = to + this.size;
-    const [first, last] = [left, right - 1];
+    const first = left;
+    const last = right - 1;
     for (; left < right; left >>= 1, right >>= 1) {
       if (left % 2 === 1) this.addTo(left++, change);
       if (right % 2 === 1) this.addTo(--right, change);

@@ -140,7 +140,8 @@ function peel(stays: Stays, held: Int32Array, take: (i: number, from: number, to
   split(held, blocks);
   for (let block = blocks.pop(); block !== undefined; block = blocks.pop()) {
     const { from, to } = block;
-    const [first, last] = [below[from] as number, below[to] as number];
+    const first = below[from] as number;
+    const last = below[to] as number;
     find(pushes, from, first, last);
     find(pops, -to, first, last);
     const at = both.firstBelow(greatest, first, last);

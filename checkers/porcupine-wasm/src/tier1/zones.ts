@@ -89,7 +89,10 @@ export function withZones<T>(operations: number, values: number, events: number,
 }
 
 function verdictOf(kernel: ZoneKernel, status: number): ZoneVerdict {
-  const [a, b, c, d] = [kernel.witness(0), kernel.witness(1), kernel.witness(2), kernel.witness(3)];
+  const a = kernel.witness(0);
+  const b = kernel.witness(1);
+  const c = kernel.witness(2);
+  const d = kernel.witness(3);
   const kind = kinds[status];
   switch (kind) {
     case 'valid':

@@ -52,10 +52,18 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
     return progress.signal.aborted;
   });
   const table: BugTable = {
-    ...{ format: 1, build: buildId(), startedAt, seedsMax: flags.seeds, secondsMax: secondsOf(flags) },
+    format: 1,
+    build: buildId(),
+    startedAt,
+    seedsMax: flags.seeds,
+    secondsMax: secondsOf(flags),
     searches: measured.map(({ search }) => search),
     bugs: bugs.map(({ key, bug: { name, description, breaks, needs, source, foundBy } }, i) => ({
-      ...{ system: key, name, description, source, foundBy },
+      system: key,
+      name,
+      description,
+      source,
+      foundBy,
       ...defined({ breaks, needs }),
       results: measured.flatMap(({ results }) => results[i] ?? []),
     })),
@@ -120,7 +128,10 @@ async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugS
     return `${nameSearch(kind)}: ${ended}, ${found} found a bug  ${plural(runCount, 'run')}`.slice(0, width);
   });
   const options = {
-    ...{ ...entries, trials: trialCount, seedsMax, signal: progress.signal },
+    ...entries,
+    trials: trialCount,
+    seedsMax,
+    signal: progress.signal,
     ran() {
       runCount += 1;
     },

@@ -79,7 +79,9 @@ async function systemProgram(
   const variants = Object.fromEntries(Object.entries(base.system.variants).filter(([node]) => nodes.includes(node)));
   const name = `crash-${system.name}`.slice(0, 100).replace(/[^\w.-]/g, '-');
   const entry: typeof base = {
-    ...{ ...base, name, system: { ...base.system, nodes, variants } },
+    ...base,
+    name,
+    system: { ...base.system, nodes, variants },
     load: { ...base.load, concurrency: flags.concurrency ?? load.concurrency, ratePerSecond: flags.rate ?? load.ratePerSecond },
     phases: { ...base.phases, safetyMs: loadMs + steps.length * MAINTENANCE_MS, coreMs: 0, finalReadsMs: 0 },
     nemesis: { kind: 'schedule', steps },

@@ -49,7 +49,14 @@ export async function crash(finding: string | undefined, flags: CrashFlags): Pro
   const result = await guarded(stored.dir, (work, progress) => {
     progress.print(`${name}: recording the workload`);
     return searchCrashes({
-      ...{ ...tested, budgetMs, limitMs, jobs, shard, work, signal: progress.signal, folder: stored.dir },
+      ...tested,
+      budgetMs,
+      limitMs,
+      jobs,
+      shard,
+      work,
+      signal: progress.signal,
+      folder: stored.dir,
       begun: (state) => progress.show((style) => crashProgressLine(state(), style)),
       known,
       found(found) {
@@ -63,7 +70,11 @@ export async function crash(finding: string | undefined, flags: CrashFlags): Pro
     throw error;
   });
   const run: RunSummary = {
-    ...{ ...summarizeCrashSearch(result, known), plan: name, seed, dir: stored.dir, durationMs: Date.now() - output.startedAt.getTime() },
+    ...summarizeCrashSearch(result, known),
+    plan: name,
+    seed,
+    dir: stored.dir,
+    durationMs: Date.now() - output.startedAt.getTime(),
     reproduce: `npx faultline ${command}${shard === undefined ? '' : ` --shard ${shard.index}/${shard.count}`}`,
   };
   stored.close(run, renderCrashSearch({ ...run, build: buildId(), startedAt: output.startedAt.toISOString() }));

@@ -46,7 +46,8 @@ const bare = ({ dir: _dir, nextSteps: _nextSteps, ...run }: RunSummary) => run;
 
 describe('a campaign in the simulation', () => {
   it('lists every seed in order with its digest, and has the same result with any number of jobs', async () => {
-    const [one, four] = [await campaign({ jobs: 1 }), await campaign({ jobs: 4 })];
+    const one = await campaign({ jobs: 1 });
+    const four = await campaign({ jobs: 4 });
     expect(one.summary.runs.map(({ seed }) => seed)).toEqual([1, 2, 3, 4, 5, 6]);
     expect(new Set(one.summary.runs.map(({ digest }) => digest)).size).toBe(6);
     expect(one.summary.runs[3]).toMatchObject({ seed: 4, reproduce: 'again 4', digest: expect.stringMatching(/^[0-9a-f]{64}$/) });

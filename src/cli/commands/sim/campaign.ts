@@ -58,7 +58,10 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     { kind: 'sim', strategy, seeds: allSeeds },
   );
   const identity = {
-    ...{ suite: subject.name, gated, definition, selection: selectionOf(definition, allSeeds) },
+    suite: subject.name,
+    gated,
+    definition,
+    selection: selectionOf(definition, allSeeds),
     ...defined({ shard, file: subject.file, part: partOf(flags, '--seeds', [['--budget', flags.budget]]) }),
     rerun: rerunTemplate(`sim${ending} ${sameArguments(suite, flags, [['--seeds', flags.seed], ...selectionArguments(flags)])}`),
   };

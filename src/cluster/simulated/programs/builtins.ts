@@ -195,13 +195,11 @@ function createConsole(boot: RunningProcess): object {
     timeLog,
     timeEnd: (label?: string) => timeLog(label),
     // These speak only to a debugger.
-    ...{
-      profile() {},
-      profileEnd() {},
-      timeStamp() {},
-      context: () => console,
-      createTask: () => ({ run: (act: () => unknown) => act() }),
-    },
+    profile() {},
+    profileEnd() {},
+    timeStamp() {},
+    context: () => console,
+    createTask: () => ({ run: (act: () => unknown) => act() }),
   });
 }
 

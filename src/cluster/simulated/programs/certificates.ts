@@ -79,7 +79,8 @@ function pathFrom(first: string, known: readonly string[]): string[] {
 
 function isIssuedBy(subject: string, issuer: string): boolean {
   return getOrInsert(signatures, subject + issuer, () => {
-    const [one, other] = [certificateOf(subject), certificateOf(issuer)];
+    const one = certificateOf(subject);
+    const other = certificateOf(issuer);
     return one.issuer === other.subject && one.verify(other.publicKey);
   });
 }

@@ -64,7 +64,11 @@ export class CommonJs {
   asBuiltin(): object {
     const { Module } = this;
     const own = {
-      ...{ Module, builtinModules: [...builtinModules], isBuiltin, globalPaths: [], _nodeModulePaths: searchedFolders },
+      Module,
+      builtinModules: [...builtinModules],
+      isBuiltin,
+      globalPaths: [],
+      _nodeModulePaths: searchedFolders,
       createRequire: (from: string | URL) => this.createRequire(from),
       enableCompileCache: () => ({ status: 0 }),
       register: (specifier: string | URL) => {

@@ -48,7 +48,11 @@ export function createCrypto(boot: Boot): object {
   return refusing(boot, 'crypto', crypto, {
     ...synchronous,
     ...Object.fromEntries(asynchronous),
-    ...{ randomBytes, pseudoRandomBytes: randomBytes, generateKeyPair, subtle, webcrypto: { subtle, getRandomValues, randomUUID } },
+    randomBytes,
+    pseudoRandomBytes: randomBytes,
+    generateKeyPair,
+    subtle,
+    webcrypto: { subtle, getRandomValues, randomUUID },
     randomInt: withOptionalCallback(boot, (first: unknown, second?: unknown) => random.integer(first, second)),
     sign: withOptionalCallback(boot, (algorithm: string, data: Uint8Array, key: KeyObject) =>
       crypto.sign(algorithm, data, repeatable(boot, key)),

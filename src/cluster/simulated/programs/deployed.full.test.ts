@@ -190,7 +190,8 @@ describe("pino's wait for the worker of its transport", () => {
 });
 
 describe('TLS is as on real Node', async () => {
-  const [authority, other] = [await createTestAuthority(folder, 'ca'), await createTestAuthority(folder, 'other')];
+  const authority = await createTestAuthority(folder, 'ca');
+  const other = await createTestAuthority(folder, 'other');
   const files = { ...(await authority.sign('server')), ca: authority.ca, otherCa: other.ca };
   const prelude = `import tls from 'node:tls'; import https from 'node:https'; import http from 'node:http'; import net from 'node:net';
     import { once } from 'node:events'; import { text } from 'node:stream/consumers';
@@ -237,7 +238,9 @@ describe('npm and files of variables in a launch command', () => {
   it('follows scripts to Node', () => {
     const scripts = { start: 'npm run -s serve -- --one', serve: `cross-env C=3 node --env-file=.env 'my server.js' --port $PORT` };
     expect(commandOf(scripts, 'start', '--', '--two')).toMatchObject({
-      ...{ script: join(folder, 'my server.js'), folder, args: ['--port', '1', '--one', '--two'] },
+      script: join(folder, 'my server.js'),
+      folder,
+      args: ['--port', '1', '--one', '--two'],
       env: { A: 'launch', B: 'from file', C: '3', npm_package_name: 'service', npm_lifecycle_event: 'serve' },
     });
   });

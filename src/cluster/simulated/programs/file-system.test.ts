@@ -133,7 +133,8 @@ describe('a power cut of a file system', () => {
       sync('a');
       let possible = [state()];
       for (let step = 0; step < 12; step += 1) {
-        const [what, at] = [drawInteger(0, 5, seed, step), drawInteger(0, 8, seed, step, 'at')];
+        const what = drawInteger(0, 5, seed, step);
+        const at = drawInteger(0, 8, seed, step, 'at');
         if (what === 0) sync('a');
         else if (what === 1) calls.truncate(fd, at);
         else write('a', step.toString(16), 0, at);

@@ -160,7 +160,10 @@ export function streamClasses(fs: Record<string, unknown>): object {
   const ReadStream = streamClass(realFs.ReadStream, fs);
   const WriteStream = streamClass(realFs.WriteStream, fs);
   return {
-    ...{ ReadStream, WriteStream, FileReadStream: ReadStream, FileWriteStream: WriteStream },
+    ReadStream,
+    WriteStream,
+    FileReadStream: ReadStream,
+    FileWriteStream: WriteStream,
     createReadStream: (...args: unknown[]) => Reflect.construct(ReadStream, args),
     createWriteStream: (...args: unknown[]) => Reflect.construct(WriteStream, args),
   };

@@ -51,7 +51,9 @@ export class FileOperations {
   }
 
   open(file: unknown, flags?: unknown, mode?: unknown): Steps<number> {
-    const [path, bits, permissions] = [this.#path(file), flagsOf(flags ?? 'r'), modeOf(mode, 0o666)];
+    const path = this.#path(file);
+    const bits = flagsOf(flags ?? 'r');
+    const permissions = modeOf(mode, 0o666);
     return this.#call((bits & (O_CREAT | O_TRUNC)) === 0 ? 'look' : 'name', 'open', [path], () =>
       this.#calls.open(path, bits, permissions),
     );
@@ -114,7 +116,8 @@ export class FileOperations {
   }
 
   ftruncate(fd: unknown, length?: unknown): Steps<void> {
-    const [descriptor, size] = [descriptorOf(fd), lengthOf(length)];
+    const descriptor = descriptorOf(fd);
+    const size = lengthOf(length);
     return this.#call('write', 'ftruncate', [], () => this.#calls.truncate(descriptor, size));
   }
 
@@ -157,13 +160,16 @@ export class FileOperations {
   }
 
   *cp(source: unknown, destination: unknown, given?: unknown): Steps<void> {
-    const [from, to, options] = [this.#path(source, 'src'), this.#path(destination, 'dest'), optionsOf(given)];
+    const from = this.#path(source, 'src');
+    const to = this.#path(destination, 'dest');
+    const options = optionsOf(given);
     const { recursive, force = true, errorOnExist, dereference, filter, preserveTimestamps } = options;
     const isWanted = typeof filter === 'function' ? filter(from, to) : true;
     if (typeof Object(isWanted).then === 'function') this.#calls.boot.refuse('fs.cp with an asynchronous filter');
     const inode = yield* this.#call('look', 'lstat', [from], () => (isWanted ? this.#calls.inode(from, dereference === true) : undefined));
     if (inode === undefined) return;
-    const [absoluteFrom, absoluteTo] = [this.#absolute(from), this.#absolute(to)];
+    const absoluteFrom = this.#absolute(from);
+    const absoluteTo = this.#absolute(to);
     if (`${absoluteTo}/`.startsWith(`${absoluteFrom}/`)) throw nodeError(Error, 'ERR_FS_CP_EINVAL', `Cannot copy ${from} into itself`);
     if (inode.type === S_IFDIR) {
       if (recursive !== true) throw nodeError(Error, 'ERR_FS_EISDIR', `Path is a directory: cp returned EISDIR (${from} is a directory)`);
@@ -195,25 +201,30 @@ export class FileOperations {
   }
 
   *statfs(file: unknown, given?: unknown): Steps<object> {
-    const [path, { bigint }] = [this.#path(file), optionsOf(given)];
+    const path = this.#path(file);
+    const { bigint } = optionsOf(given);
     yield* this.#call('look', 'statfs', [path], () => this.#calls.inode(path));
-    const [blocks, free] = [2 * FREE_BLOCKS, Math.min(FREE_BLOCKS, this.#calls.files.disk.space.freeCount)];
+    const blocks = 2 * FREE_BLOCKS;
+    const free = Math.min(FREE_BLOCKS, this.#calls.files.disk.space.freeCount);
     const figures = { type: 0xef53, bsize: 4096, blocks, bfree: free, bavail: free, files: blocks, ffree: FREE_BLOCKS };
     return bigint === true ? asBigints(figures) : figures;
   }
 
   access(file: unknown, mode?: unknown): Steps<void> {
-    const [path, bits] = [this.#path(file), integerOf(mode ?? 0, 'mode', 0, 7)];
+    const path = this.#path(file);
+    const bits = integerOf(mode ?? 0, 'mode', 0, 7);
     return this.#call('look', 'access', [path], () => this.#calls.access(path, bits));
   }
 
   chmod(file: unknown, mode: unknown): Steps<void> {
-    const [path, bits] = [this.#path(file), modeOf(mode)];
+    const path = this.#path(file);
+    const bits = modeOf(mode);
     return this.#call('look', 'chmod', [path], () => this.#calls.chmod(path, bits));
   }
 
   fchmod(fd: unknown, mode: unknown): Steps<void> {
-    const [descriptor, bits] = [descriptorOf(fd), modeOf(mode)];
+    const descriptor = descriptorOf(fd);
+    const bits = modeOf(mode);
     return this.#call('look', 'fchmod', [], () => this.#calls.chmod(descriptor, bits));
   }
 
@@ -243,12 +254,14 @@ export class FileOperations {
   }
 
   realpath(file: unknown, given?: unknown): Steps<string | Buffer> {
-    const [path, options] = [this.#path(file), optionsOf(given)];
+    const path = this.#path(file);
+    const options = optionsOf(given);
     return this.#call('look', 'realpath', [path], () => encoded(this.#calls.realpath(path), options));
   }
 
   readlink(file: unknown, given?: unknown): Steps<string | Buffer> {
-    const [path, options] = [this.#path(file), optionsOf(given)];
+    const path = this.#path(file);
+    const options = optionsOf(given);
     return this.#call('look', 'readlink', [path], () => encoded(this.#calls.readlink(path), options));
   }
 
@@ -289,7 +302,8 @@ export class FileOperations {
   }
 
   *mkdtemp(prefix: unknown, given?: unknown): Steps<string | Buffer> {
-    const [start, options] = [this.#path(prefix, 'prefix'), optionsOf(given)];
+    const start = this.#path(prefix, 'prefix');
+    const options = optionsOf(given);
     const letters = Array.from({ length: 6 }, () => TEMPORARY_LETTERS[Math.floor(this.#draw() * TEMPORARY_LETTERS.length)]);
     const path = start + letters.join('');
     yield* this.#call('name', 'mkdtemp', [`${start}XXXXXX`], () => this.#calls.mkdir(path, 0o700));
@@ -303,7 +317,8 @@ export class FileOperations {
   }
 
   *rm(file: unknown, given?: unknown): Steps<void> {
-    const [path, { recursive, force }] = [this.#path(file), optionsOf(given)];
+    const path = this.#path(file);
+    const { recursive, force } = optionsOf(given);
     try {
       const inode = yield* this.#inode('lstat', path);
       if (inode.type !== S_IFDIR) return yield* this.unlink(path);

@@ -53,9 +53,21 @@ export function launchOf(
   const clientAddresses = addressesOf(nodes, 'client');
   const { alias: _, ...ports } = portsOf(nodes, node);
   return {
-    ...{ node, boot, seed, addresses, ports, args, config, state, sidecars: {}, ...defined({ variant }) },
-    ...{ host: LOOPBACK, hosts: hostsOf(nodes) },
-    ...{ dataFolder: dataFolderOf(node, root), notesFolder: `${root}/${node}/notes`, traceFile: `${root}/${node}/trace.jsonl` },
+    node,
+    boot,
+    seed,
+    addresses,
+    ports,
+    args,
+    config,
+    state,
+    sidecars: {},
+    ...defined({ variant }),
+    host: LOOPBACK,
+    hosts: hostsOf(nodes),
+    dataFolder: dataFolderOf(node, root),
+    notesFolder: `${root}/${node}/notes`,
+    traceFile: `${root}/${node}/trace.jsonl`,
     ...(dialledPorts.includes('client') && {
       otherPorts: { clientPeers: clientAddresses, clientAddresses, statusAddresses: addressesOf(nodes, 'status') },
     }),

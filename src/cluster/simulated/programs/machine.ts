@@ -40,7 +40,9 @@ export function processFacts(boot: { readonly global: typeof globalThis }): obje
     constrainedMemory: () => 0,
     cpuUsage: () => own({ user: 0, system: 0 }),
     resourceUsage: () => own({ ...zeros(process.resourceUsage()), maxRSS: rss / KIB }),
-    ...{ getActiveResourcesInfo: none, _getActiveHandles: none, _getActiveRequests: none },
+    getActiveResourcesInfo: none,
+    _getActiveHandles: none,
+    _getActiveRequests: none,
   };
 }
 
@@ -54,13 +56,11 @@ export function heapFacts(v8: typeof import('node:v8')): object {
   return {
     getHeapStatistics: () => ({
       ...zeros(v8.getHeapStatistics()),
-      ...{
-        total_heap_size: total,
-        total_physical_size: total,
-        used_heap_size: used,
-        heap_size_limit: limit,
-        total_available_size: limit - used,
-      },
+      total_heap_size: total,
+      total_physical_size: total,
+      used_heap_size: used,
+      heap_size_limit: limit,
+      total_available_size: limit - used,
     }),
     getHeapSpaceStatistics: () => [
       { space_name: 'old_space', space_size: total, space_used_size: used, space_available_size: total - used, physical_space_size: total },

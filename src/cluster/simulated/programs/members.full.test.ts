@@ -18,7 +18,8 @@ const listing = (expressions: readonly string[]) => ({
 });
 
 async function missingIn(expressions: readonly string[]) {
-  const [real, simulated] = [await onNode(listing(expressions)), new Set(await inSimulation(listing(expressions)))];
+  const real = await onNode(listing(expressions));
+  const simulated = new Set(await inSimulation(listing(expressions)));
   expect(real.length).toBeGreaterThan(expressions.length);
   return real.filter((line) => !simulated.has(line));
 }
@@ -58,7 +59,8 @@ describe('no state passes between processes', () => {
     }`;
 
   it('neither within a run, nor to the next', async () => {
-    const [clean, changed] = ['false false emit undefined 10 16 2 undefined', 'true true traced 99 99 99 99 99'];
+    const clean = 'false false emit undefined 10 16 2 undefined';
+    const changed = 'true true traced 99 99 99 99 99';
     for (const _ of [1, 2]) expect(await inSimulation({ 'main.cjs': change })).toEqual([clean, clean, changed]);
   });
 

@@ -91,7 +91,11 @@ export class ModuleProcess {
     const output: string[] = [];
     const boot = new SimulatedProcess({
       ...context,
-      ...{ node: 'clients', number: 1, pid: 100, title: `the module ${from}`, provided: this.#provided },
+      node: 'clients',
+      number: 1,
+      pid: 100,
+      title: `the module ${from}`,
+      provided: this.#provided,
       command: { script: isYamlPath(from) ? noModule : resolve(from), args: [], preloads: [], env: process.env },
       print: (_descriptor, text) => void output.splice(0, output.push(...text.trimEnd().split('\n')) - OUTPUT_LINES_MAX),
       exited(how) {

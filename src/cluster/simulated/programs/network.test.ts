@@ -40,7 +40,9 @@ describe.each([
 ])('a reset with orderly: %s', (orderly, state) => {
   it('breaks all connections, drops held bytes, and counts the open requests', () => {
     const { table, apply, open, send } = world();
-    const [idle, asked, answered] = [open(), open(), open()];
+    const idle = open();
+    const asked = open();
+    const answered = open();
     for (const { caller } of [asked, answered]) send(caller, '?');
     apply('f1', { kind: 'hold' });
     send(answered.target, '!');

@@ -153,12 +153,24 @@ export class Network {
     const localPort = this.freePort();
     const conversation = links[0] && this.table.converse(links[0]);
     const own = new StreamEnd(this, {
-      ...{ who: `${from}>${listener.node}`, links, framing, splitter: forward },
-      ...{ localPort, remotePort: dialled, conversation, isDialler: true },
+      who: `${from}>${listener.node}`,
+      links,
+      framing,
+      splitter: forward,
+      localPort,
+      remotePort: dialled,
+      conversation,
+      isDialler: true,
     });
     const other = new StreamEnd(this, {
-      ...{ who: `${listener.node}>${from}`, links: links.toReversed(), framing, splitter: back },
-      ...{ localPort: target, remotePort: localPort, conversation, isDialler: false },
+      who: `${listener.node}>${from}`,
+      links: links.toReversed(),
+      framing,
+      splitter: back,
+      localPort: target,
+      remotePort: localPort,
+      conversation,
+      isDialler: false,
     });
     own.peer = other;
     other.peer = own;

@@ -61,7 +61,11 @@ export function scriptOf({ words, env, folder }: Invocation): Invocation | strin
   if (hasHooks && `pre${name}` in scripts)
     return `npm would first run the script "pre${name}" of ${file}. Run that yourself, and give npm --ignore-scripts`;
   const own: Record<string, string | undefined> = {
-    ...{ ...env, INIT_CWD: folder, npm_lifecycle_event: name, npm_lifecycle_script: line, npm_package_json: file },
+    ...env,
+    INIT_CWD: folder,
+    npm_lifecycle_event: name,
+    npm_lifecycle_script: line,
+    npm_package_json: file,
     ...Object.fromEntries(
       (['name', 'version'] as const).flatMap((key) => (key in manifest ? [[`npm_package_${key}`, manifest[key]]] : [])),
     ),

@@ -63,7 +63,11 @@ export function createPerformanceHooks(boot: RunningProcess): object {
     loopStart: 0,
   };
   const performance = completed(boot, 'performance', hooks.performance, {
-    ...{ ...listOf(() => entries), timeOrigin, eventLoopUtilization, clearMarks: clear('mark'), clearMeasures: clear('measure') },
+    ...listOf(() => entries),
+    timeOrigin,
+    eventLoopUtilization,
+    clearMarks: clear('mark'),
+    clearMeasures: clear('measure'),
     nodeTiming: { ...nodeTiming, loopExit: -1, idleTime: 0, duration: 0 },
     now: () => boot.uptimeMs(),
     mark: (name: string, { startTime = boot.uptimeMs(), detail = null }: { startTime?: number; detail?: unknown } = {}) =>
@@ -131,7 +135,10 @@ export function createPerformanceHooks(boot: RunningProcess): object {
   }
 
   return refusing(boot, 'perf_hooks', hooks, {
-    ...{ performance, PerformanceObserver, createHistogram: hooks.createHistogram, eventLoopUtilization },
+    performance,
+    PerformanceObserver,
+    createHistogram: hooks.createHistogram,
+    eventLoopUtilization,
     monitorEventLoopDelay: ({ resolution = 10 } = {}) => delayHistogram(resolution),
   });
 }

@@ -116,8 +116,17 @@ export class ProgramNode {
       return failed(new FaultlineError('cannot-simulate', `${service.name} cannot be simulated: ${command}.`));
     const unfinished = { 1: '', 2: '' };
     const process = new SimulatedProcess({
-      ...{ world, network, node, number, disk, clock, command, failed },
-      ...{ pid: firstPid + number, title: `node ${node}`, dataFolder: launch.dataFolder },
+      world,
+      network,
+      node,
+      number,
+      disk,
+      clock,
+      command,
+      failed,
+      pid: firstPid + number,
+      title: `node ${node}`,
+      dataFolder: launch.dataFolder,
       isPiped: router !== undefined,
       print: (descriptor, text) => {
         const streams = this.#streams;

@@ -24,7 +24,13 @@ export function createSimulatedRouter({ plan, world, ...others }: SimulatedRoute
   const latencies = new Latencies(seed, world.plan.network, nodes);
   const lastDueUs = new Map<string, number>();
   return new StdioRouter({
-    ...{ ...others, nodes, config, seed, clock: loop.clock(), traceZeroMs: 0, messagesPerSecondMax: MESSAGES_PER_SECOND_MAX },
+    ...others,
+    nodes,
+    config,
+    seed,
+    clock: loop.clock(),
+    traceZeroMs: 0,
+    messagesPerSecondMax: MESSAGES_PER_SECOND_MAX,
     workload: plan.workload.name,
     transitMs({ from, to, type }) {
       if (isClient(from) || isClient(to)) return world.plan.network.clientLatencyMs;

@@ -62,7 +62,13 @@ function simulate(script: string, seed: number, start: Start | undefined): strin
     loop.stop();
   };
   const boot = new SimulatedProcess({
-    ...{ world, network: new Network(world, table, ['n1']), node: 'n1', number: 1, pid: 1001, title: 'node n1', dataFolder },
+    world,
+    network: new Network(world, table, ['n1']),
+    node: 'n1',
+    number: 1,
+    pid: 1001,
+    title: 'node n1',
+    dataFolder,
     command: { script, args: [dataFolder], preloads: [], env: {}, ...(start && startedWith(start, script)) },
     disk: new FileSystem(world, 'n1', dataFolder),
     clock: new ProgramClock(loop, undefined),

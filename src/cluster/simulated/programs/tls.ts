@@ -147,7 +147,8 @@ class TLSSocket extends net.Socket {
       return;
     }
     const handle = from._handle;
-    [to._handle, from._handle] = [handle, null];
+    to._handle = handle;
+    from._handle = null;
     handle.attach?.(this);
     Object.assign(this, { connecting: plain.connecting });
     plain.once('close', () => this.destroy());

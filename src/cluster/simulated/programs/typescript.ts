@@ -83,8 +83,14 @@ function likeTsx(esbuild: Esbuild, project: TsConfigResult | undefined): TypeScr
   const configOf = project && createFilesMatcher(project);
   return (file, text) => {
     const options = {
-      ...{ sourcefile: file, loader: 'default', target: `node${process.versions.node}`, keepNames: true, logLevel: 'silent' },
-      ...{ sourcemap: true, sourcesContent: false, tsconfigRaw: configOf?.(file) },
+      sourcefile: file,
+      loader: 'default',
+      target: `node${process.versions.node}`,
+      keepNames: true,
+      logLevel: 'silent',
+      sourcemap: true,
+      sourcesContent: false,
+      tsconfigRaw: configOf?.(file),
     };
     const { code, map } = outsideProcesses(() => esbuild.transformSync(text, options));
     return mapped(code, map);

@@ -128,7 +128,8 @@ class Subtle {
     const [, mode] = /^AES-(GCM|CBC|CTR)$/.exec(name) ?? this.#refuse(usage, name);
     const secret = KeyObject.from(key).export();
     const kind = `aes-${secret.length * 8}-${mode}`.toLowerCase() as crypto.CipherGCMTypes;
-    const [input, start] = [bytesOf(data), bytesOf(mode === 'CTR' ? counter : iv)];
+    const input = bytesOf(data);
+    const start = bytesOf(mode === 'CTR' ? counter : iv);
     const authTagLength = mode === 'GCM' ? tagLength / 8 : 0;
     const options = mode === 'GCM' ? { authTagLength } : undefined;
     try {

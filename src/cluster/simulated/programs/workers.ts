@@ -48,7 +48,8 @@ class MessagePort extends EventEmitter {
   readonly #wrappers = new Map<Listener, (data: unknown) => void>();
 
   static pair(): [MessagePort, MessagePort] {
-    const [one, other] = [new MessagePort(), new MessagePort()];
+    const one = new MessagePort();
+    const other = new MessagePort();
     one.#other = other;
     other.#other = one;
     return [one, other];
@@ -190,8 +191,14 @@ export function createWorkerThreads(boot: RunningProcess): object {
   }
   if (thread !== undefined) MessagePort.giveTo(thread.port, boot);
   return refusing(boot, 'worker_threads', threads, {
-    ...{ MessageChannel, MessagePort, Worker: workerClassOf(boot), receiveMessageOnPort: MessagePort.take, resourceLimits: {} },
-    ...{ isMainThread: thread === undefined, threadId: thread?.id ?? 0, parentPort: thread?.port ?? null },
+    MessageChannel,
+    MessagePort,
+    Worker: workerClassOf(boot),
+    receiveMessageOnPort: MessagePort.take,
+    resourceLimits: {},
+    isMainThread: thread === undefined,
+    threadId: thread?.id ?? 0,
+    parentPort: thread?.port ?? null,
     workerData: thread === undefined ? null : received(boot, { value: thread.data, ports: thread.ports }),
     markAsUncloneable: Reflect.get(threads, 'markAsUncloneable'),
     markAsUntransferable: threads.markAsUntransferable,

@@ -39,7 +39,8 @@ export function selectRows(rows: readonly RunRow[], texts: readonly string[], { 
   const sign = down ? -1 : 1;
   // Equal rows keep their order, whether the table is sorted up or down.
   return selected.sort((a, b) => {
-    const [left, right] = [rows[a], rows[b]];
+    const left = rows[a];
+    const right = rows[b];
     return left === undefined || right === undefined ? 0 : sign * compare(left, right) || a - b;
   });
 }

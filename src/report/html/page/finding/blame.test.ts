@@ -50,7 +50,11 @@ describe('the node to blame', () => {
   it('is every node that a fault let lie before', () => {
     const lie = (id: string, node: string, time: number): HistoryEvent[] =>
       (['fault-begin', 'fault-end'] as const).map((f, i) => ({
-        ...{ index: 0, time: time + i, process: 'nemesis', type: 'info', f },
+        index: 0,
+        time: time + i,
+        process: 'nemesis',
+        type: 'info',
+        f,
         value: { id, kind: 'says-nonsense', target: [node], ...(i === 0 ? {} : { state: 'in-force', effect: null }) },
       }));
     const history = [...lie('lie1', 'n2', 0), ...lie('lie2', 'n1', 0)].map((event, index) => ({ ...event, index }));

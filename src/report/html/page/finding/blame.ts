@@ -76,7 +76,9 @@ function mistakeBehind(run: Run, finding: Finding, causes = 0): Finding | undefi
 function nodeThatAnsweredAlone(run: Run, finding: Finding): string | undefined {
   const missed = rowIn(run, finding, 'missed');
   if (missed === undefined) return undefined;
-  const [fromMs, toMs, { node }] = [run.startMs(missed), run.endMs(missed), run.describe(missed)];
+  const fromMs = run.startMs(missed);
+  const toMs = run.endMs(missed);
+  const { node } = run.describe(missed);
   const isAlone = faultsDuring(run, fromMs, toMs).some(
     (fault) => (fault.span?.fromMs ?? toMs) <= fromMs && (fault.span?.toMs ?? 0) >= toMs && isCutOff(run, fault, node),
   );

@@ -107,7 +107,8 @@ function FindingPanel({ run, index, isOpen, repeatCount = 0, show, children }: F
   const place = (transaction: TransactionView): Placement | undefined => {
     const row = run.rowOfEvent(transaction.invoke);
     if (row === undefined) return undefined;
-    const [fromMs, toMs] = [run.startMs(row), run.endMs(row)];
+    const fromMs = run.startMs(row);
+    const toMs = run.endMs(row);
     const when = `${formatSeconds(fromMs, 3)} to ${formatSeconds(toMs, 3)}`;
     return { who: describeClient(run, transaction), when, fromMs, toMs, show: () => show(index, row) };
   };

@@ -42,7 +42,8 @@ export function focusOf(run: Run, index: number): Focus {
 
 /** A finding of a long run may cite events that are minutes apart, and a view of them all would show none. */
 function spanOfTimes(run: Run, times: readonly number[], momentMs: number): View {
-  const [fromMs, toMs] = [Math.min(...times), Math.max(...times)];
+  const fromMs = Math.min(...times);
+  const toMs = Math.max(...times);
   const isLongRun = hasManyFaults(run) || run.data.operations.sampling !== undefined;
   if (!isLongRun || toMs - fromMs <= LONG_RUN_VIEW_MAX_MS) return { fromMs, toMs };
   return { fromMs: Math.max(fromMs, momentMs - NEAR_MS / 2), toMs: Math.min(toMs, momentMs + NEAR_MS / 2) };

@@ -65,8 +65,10 @@ function drawEach(stage: Stage, first: number, end: number): void {
   const isNamed = end - first <= NAMED_MAX;
   for (let i = first; i < end; i += 1) {
     const outcome = outcomeOf(run, i);
-    const [x1, x2] = [xOf(stage, sentMs(run, i)), xOf(stage, arrivalMs(run, i))];
-    const [y1, y2] = [yOfNode(stage, from[i] ?? 0), yOfNode(stage, to[i] ?? 0)];
+    const x1 = xOf(stage, sentMs(run, i));
+    const x2 = xOf(stage, arrivalMs(run, i));
+    const y1 = yOfNode(stage, from[i] ?? 0);
+    const y2 = yOfNode(stage, to[i] ?? 0);
     drawMessage(stage, i, outcome, { x1, x2, y1, y2 });
     if (isNamed) drawMessageName(stage, i, { x1, x2, y1, y2 });
   }

@@ -214,7 +214,8 @@ export function drawClocks(stage: Stage): void {
     context.lineWidth = 1.4;
     context.beginPath();
     for (const [i, atMs] of clock.atMs.entries()) {
-      const [x, y] = [xOf(stage, atMs), yOf(clock.value[i] ?? 0)];
+      const x = xOf(stage, atMs);
+      const y = yOf(clock.value[i] ?? 0);
       if (i === 0) context.moveTo(x, y);
       else context.lineTo(x, y);
     }
@@ -235,7 +236,10 @@ export function drawClocks(stage: Stage): void {
 /** The clock's offset at this time: linear between points, and the later of two points with the same time. */
 export function offsetAt({ atMs, value }: IndexSeries, ms: number): number | undefined {
   const next = firstIndex(atMs.length, (i) => (atMs[i] ?? 0) > ms);
-  const [fromMs, toMs, from, to] = [atMs[next - 1], atMs[next], value[next - 1], value[next]];
+  const fromMs = atMs[next - 1];
+  const toMs = atMs[next];
+  const from = value[next - 1];
+  const to = value[next];
   if (from === undefined || fromMs === undefined) return undefined;
   if (to === undefined || toMs === undefined || toMs === fromMs) return from;
   return from + ((to - from) * (ms - fromMs)) / (toMs - fromMs);

@@ -345,7 +345,8 @@ function steps(stage: Stage, series: Float64Array, first: number, bucketMs: numb
   context.moveTo(xOf(stage, first * bucketMs), top + height);
   for (const [i, rate] of series.entries()) {
     const y = top + height - (rate / highest) * (height - 2);
-    const [from, to] = [xOf(stage, (first + i) * bucketMs), xOf(stage, (first + i + 1) * bucketMs)];
+    const from = xOf(stage, (first + i) * bucketMs);
+    const to = xOf(stage, (first + i + 1) * bucketMs);
     // The line is interrupted while the rate stays zero, because it would only underline the panel.
     if (!filled && rate === 0 && (series[i - 1] ?? 0) === 0) context.moveTo(to, y);
     else context.lineTo(from, y);

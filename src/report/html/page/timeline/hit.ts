@@ -120,8 +120,10 @@ function nearestMessage(context: HitContext, x: number, y: number): number | und
   let best: number | undefined;
   let bestDistance = MESSAGE_REACH;
   for (let i = first; i < end; i += 1) {
-    const [x1, y1] = [xOf(context, sentMs(run, i)), yOfNode(context, run.data.messages.from[i] ?? 0)];
-    const [dx, dy] = [xOf(context, arrivalMs(run, i)) - x1, yOfNode(context, run.data.messages.to[i] ?? 0) - y1];
+    const x1 = xOf(context, sentMs(run, i));
+    const y1 = yOfNode(context, run.data.messages.from[i] ?? 0);
+    const dx = xOf(context, arrivalMs(run, i)) - x1;
+    const dy = yOfNode(context, run.data.messages.to[i] ?? 0) - y1;
     const along = Math.min(1, Math.max(0, ((x - x1) * dx + (y - y1) * dy) / (dx * dx + dy * dy || 1)));
     const distance = Math.hypot(x - x1 - along * dx, y - y1 - along * dy);
     if (distance >= bestDistance) continue;

@@ -174,7 +174,8 @@ function useDrawing(
       const context = target?.getContext('2d') ?? null;
       if (target === null || context === null) return;
       const ratio = window.devicePixelRatio || 1;
-      const [width, height] = [Math.round(layout.width * ratio), Math.round(layout.height * ratio)];
+      const width = Math.round(layout.width * ratio);
+      const height = Math.round(layout.height * ratio);
       if (target.width !== width || target.height !== height) {
         target.width = width;
         target.height = height;
