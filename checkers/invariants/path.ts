@@ -1,4 +1,4 @@
-/** The nodes through which the work of one call has passed. A finding names only faults that struck these, or their links. */
+/** The nodes through which the work of one call has passed. A finding names only faults that affected these, or their links. */
 import { type NodeId, nodesNeededBy, type Plan, servicesOf } from '../../src/core/index.ts';
 
 /** These are the nodes that got the call, those that they need, the workers that take work from any of them, and what the workers need. */

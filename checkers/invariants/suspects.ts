@@ -114,7 +114,7 @@ function suspectsOfStop(node: NodeId, targets: readonly NodeId[], silentAt: numb
   return recent.length > 0 ? recent.sort((a, b) => distance(a) - distance(b)) : earlier.slice(-1);
 }
 
-/** The faults that struck one of these nodes, or a link between two of them. */
+/** The faults that affected one of these nodes, or a link between two of them. */
 function suspectsAt(nodes: ReadonlySet<NodeId>, { faults }: ApplicationRecord): Suspect[] {
   return faults.flatMap((fault) => {
     const place = placeAmong(nodes, fault.target);

@@ -215,10 +215,10 @@ class LeaderElectionSession implements TraceReader {
   #surelyLeadsUntil({ lead, endedAt, hasSteppedDown, restartedAt }: Leadership): number {
     if (hasSteppedDown) return endedAt;
     const faults = [...this.#faults.values()].filter(({ targets, toMs }) => targets.includes(lead.node) && toMs > lead.at);
-    const struckAt = faults.reduce((first, { fromMs }) => Math.min(first, fromMs), Number.POSITIVE_INFINITY);
+    const injectedAt = faults.reduce((first, { fromMs }) => Math.min(first, fromMs), Number.POSITIVE_INFINITY);
     // Nothing says when a node has exited by itself.
-    if (restartedAt !== undefined && struckAt > restartedAt) return endedAt;
-    return Math.min(struckAt, this.#stoppedAt ?? endedAt);
+    if (restartedAt !== undefined && injectedAt > restartedAt) return endedAt;
+    return Math.min(injectedAt, this.#stoppedAt ?? endedAt);
   }
 }
 

@@ -47,7 +47,7 @@ export class Liar implements ProtocolNode<Message> {
   /** A second correct replica with the same key. */
   #twin: { readonly node: ProtocolNode<Message>; isReady: boolean } | undefined;
   readonly #requestTimeoutMs: number;
-  /** Several faults may strike the node at once. It lies as the newest one says. */
+  /** Several faults may affect the node at once. It lies as the newest one says. */
   readonly #lies: Lie[] = [];
   readonly #sent: Message[] = [];
   /** The digest that each replica was sent as the proposal for a slot of a view, if it is not the one that the replica inside has. */

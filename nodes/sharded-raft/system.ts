@@ -15,7 +15,7 @@ import { backlogOf, describeApart, describeStatus } from './status.ts';
 
 const config = { ...raft.config, ...defaultSettings };
 
-/** Several groups of our Raft node as one store. The `leader` that faults strike, and whose terms the report shows, is the controller's. */
+/** Several groups of our Raft node as one store. The `leader` that faults affect, and whose terms the report shows, is the controller's. */
 export const shardedRaft: System = defineSystem({
   name: 'sharded-raft',
   description: 'A key-value store of several Raft groups on a consistent-hash ring, whose ranges move when groups join and leave.',

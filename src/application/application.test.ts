@@ -46,7 +46,7 @@ describe('a system with services', () => {
     ]);
   });
 
-  it('fills in the addresses on which faults strike', async () => {
+  it('fills in the addresses that faults affect', async () => {
     const otherPorts = { clientPeers: { 'db-1': '127.0.0.1:9' }, clientAddresses: {}, statusAddresses: {} };
     const launch = {
       node: 'api-2',

@@ -153,7 +153,7 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
 }
 
 /**
- * Resets and latency strike the links to what a service needs, and `depends_on` often names only a migration. So a service also needs
+ * Resets and latency affect the links to what a service needs, and `depends_on` often names only a migration. So a service also needs
  * those whose address is in its variables or its command, and those that are queried about its actions, unless that would close a circle.
  */
 function needsOf(project: Project, isQueriedFor: (name: string, other: string) => boolean): Map<string, Set<string>> {

@@ -1,5 +1,5 @@
 /**
- * Puts the data that several nodes of a Compose project see on the disk of a node that writes it, so that disk faults strike it. Data is a
+ * Puts the data that several nodes of a Compose project see on the disk of a node that writes it, so that disk faults affect it. Data is a
  * named volume, or a folder of the user's that is empty or covers a volume of its image. What only jobs write stays in memory.
  */
 import { existsSync, statSync } from 'node:fs';

@@ -27,7 +27,7 @@ export interface Disks {
   effect(fault: string): DiskEffect;
   /** Only on FUSE disks. */
   readonly files?: FileWatches;
-  /** These nodes, and those that a power cut must strike with them because they share a disk. */
+  /** These nodes, and those that a power cut must affect with them because they share a disk. */
   poweredWith?(nodes: readonly NodeId[]): readonly NodeId[];
   /** Deletes the disk of a node that is down. The node cannot start again. */
   wipe(node: NodeId, done: Done): void;

@@ -211,7 +211,7 @@ export interface Capabilities {
   can(kind: string): true | string;
   /** Whether this fault of the system may run. Absent: all may. */
   canOwn?(kind: string): true | string;
-  /** Why no other fault can strike a link between nodes. Absent: proxies carry those links. */
+  /** Why no other fault can affect a link between nodes. Absent: proxies carry those links. */
   readonly onlyCutsBetweenNodes?: string;
   /** Whether each node can have a disk of its own. Then the nodes of any program can lose power. Absent: they need none. */
   separateDisks?(): true | string;

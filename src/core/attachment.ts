@@ -38,7 +38,7 @@ export interface CommandFault {
   readonly proof?: { readonly command: string; readonly shows: 'succeeds' | 'changes' };
   /** How long the proof may take to show the fault, or its end. */
   readonly withinMs: Ms;
-  /** Whom a random schedule strikes. */
+  /** Which nodes a random schedule affects. */
   readonly target: string;
 }
 

@@ -19,7 +19,7 @@ export interface ContainerOptions {
 
 /**
  * A `volume` is on the node's disk, unless it has a `name`: then all nodes share it. A `bind` shows a file or
- * folder of the user's, which never changes. No fault strikes shared files, unless they have a `disk`.
+ * folder of the user's, which never changes. No fault affects shared files, unless they have a `disk`.
  */
 export type Mount = { readonly target: string; readonly isReadOnly?: true; readonly disk?: SharedFolder } & (
   | { readonly type: 'volume'; readonly name?: string }

@@ -119,7 +119,7 @@ export function takenForGood(effect: Json | undefined): TakenNode[] {
 }
 
 /** `before rename a to b on n1`, if a file operation or a line of a log has triggered the fault. */
-export function momentOfStrike(effect: Json | undefined): string | undefined {
+export function momentOfInjection(effect: Json | undefined): string | undefined {
   const { struckBefore, struckAfter } = isJsonObject(effect) ? effect : ({} as JsonObject);
   if (typeof struckBefore === 'string') return `before ${struckBefore}`;
   return typeof struckAfter === 'string' ? `after ${struckAfter}` : undefined;
@@ -137,7 +137,7 @@ function isBrokenLink(value: Json): value is BrokenLink {
   return [from, to].every((end) => typeof end === 'string') && [connections, requestsOpen, repliesLost].every(Number.isInteger);
 }
 
-/** The nodes that had written to their disk under load when a power cut struck it. Undefined if that was not observed. */
+/** The nodes that had written to their disk under load when a power cut affected it. Undefined if that was not observed. */
 export function nodesWithDataOf(effect: Json | undefined): NodeId[] | undefined {
   return observedNodes(effect, 'hasData');
 }

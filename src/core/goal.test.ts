@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { describeFaults, faultKinds } from './faults/kinds.ts';
 import { describeUntested, type Goal } from './goal.ts';
 
-it("every kind of fault declares what it must strike, also a system's own", () => {
+it("every kind of fault declares what it must affect, also a system's own", () => {
   const own = describeFaults({ compact: { description: 'compacts the log', begin: { method: 'POST', path: '/compact' } } });
   const kinds = [...Object.entries(faultKinds), ...own];
   expect(kinds.length).toBeGreaterThan(20);

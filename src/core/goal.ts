@@ -75,12 +75,12 @@ export function testOfScenarios(names: readonly string[]): string {
 /** `kills, pauses of api, db; the link web > db`. Undefined if every goal is met. */
 export function describeUntested(goals: readonly Goal[] = []): string | undefined {
   const unmet = goals.filter((goal) => !isMet(goal));
-  const isUnstruckLink = (place: string): boolean => isLinkPlace(place) && !goals.some((goal) => goal.place === place && isMet(goal));
+  const isUnaffectedLink = (place: string): boolean => isLinkPlace(place) && !goals.some((goal) => goal.place === place && isMet(goal));
   const links = new Set<string>();
   const placesOfTest = new Map<string, string[]>();
   for (const { test, place } of unmet) {
     if (place === undefined) continue;
-    if (isUnstruckLink(place)) links.add(place);
+    if (isUnaffectedLink(place)) links.add(place);
     else addTo(placesOfTest, test, place);
   }
   const testsAtPlaces = new Map<string, string[]>();

@@ -87,8 +87,8 @@ export function placeAmong(nodes: ReadonlySet<NodeId>, target: readonly string[]
     const first = [...nodes].find((node) => node === link.from || node === link.to);
     return `between ${first} and ${first === link.from ? link.to : link.from}`;
   }
-  const struck = target.filter((each) => nodes.has(each));
-  return struck.length === 0 ? undefined : `of ${struck.join(', ')}`;
+  const affected = target.filter((each) => nodes.has(each));
+  return affected.length === 0 ? undefined : `of ${affected.join(', ')}`;
 }
 
 /** Like `commonNameOf`, for a recorded fault. */

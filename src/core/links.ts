@@ -89,9 +89,9 @@ export interface ResetRule {
   readonly loses?: 'request' | 'reply';
   /** With `loses: reply`: this share of the chunk is delivered first. Any chunk of the target counts then, since a reply may have several. */
   readonly keeps?: number;
-  /** With `loses`: this many requests or replies pass before each strike. Default 0. */
+  /** With `loses`: this many requests or replies pass before each reset. Default 0. */
   readonly skip?: number;
-  /** With `loses`: the largest number of strikes for each pair of dialler and target. Default 1. */
+  /** With `loses`: the largest number of resets for each pair of dialler and target. Default 1. */
   readonly count?: number;
 }
 

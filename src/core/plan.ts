@@ -34,7 +34,7 @@ export interface Plan {
   readonly phases: PhasesPlan;
   readonly faults: readonly FaultStep[];
   /**
-   * The schedule was drawn, so no user chose the targets. If there is no leader for as long as a fault can wait for one, the fault strikes
+   * The schedule was drawn, so no user chose the targets. If there is no leader for as long as a fault can wait for one, the fault affects
    * another node. Absent: such a fault is `missing`, because the run would differ from the schedule that the user wrote.
    */
   readonly faultsDrawn?: true;

@@ -199,7 +199,7 @@ export function defaultWorkloadOf({ catalog: { defaultWorkload, workloads } }: P
   return defaultWorkload ?? workloads?.[0]?.name;
 }
 
-/** Whether the system promises to survive this kind of fault with these settings. A fault may strike any service, so each must. */
+/** Whether the system promises to survive this kind of fault with these settings. A fault may affect any service, so each must. */
 export function isTolerated(system: WithServices, kind: string, settings: JsonObject): boolean {
   const { isUnnoticeable, damagesDisk, acts } = faultKindOf(kind) ?? {};
   if (acts?.on === 'load') return true;

@@ -102,7 +102,7 @@ export interface ReplicaView {
 export interface SystemFaultView {
   readonly name: string;
   readonly purpose: FaultPurpose | undefined;
-  /** Whom a random schedule strikes. */
+  /** Which nodes a random schedule affects. */
   readonly target: string;
   /** It is one request that any node carries out, so it may fail when the node ends. */
   readonly isTask: boolean;

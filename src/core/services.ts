@@ -13,7 +13,7 @@ export interface ServicePlan {
   readonly takesClients: boolean;
   /** Whether its nodes report which of them leads. */
   readonly hasLeader: boolean;
-  /** Set for an image without volumes, which a power cut cannot strike. */
+  /** Set for an image without volumes, which a power cut cannot affect. */
   readonly isDiskless?: true;
   /** The variables of the environment that its Compose file has used. */
   readonly variables?: readonly string[];

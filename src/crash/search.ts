@@ -134,7 +134,7 @@ class Search {
   readonly #failingPoints = new Set<number>();
   readonly #workloadGoals: Goal[];
   #controlGoals: readonly Goal[] = [];
-  /** How many real kills have struck a running workload. Undefined if the search needs none. */
+  /** How many real kills have interrupted a running workload. Undefined if the search needs none. */
   #realKillCount: number | undefined;
   #endMs = Number.POSITIVE_INFINITY;
 

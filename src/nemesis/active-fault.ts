@@ -22,7 +22,7 @@ import {
 } from '../core/index.ts';
 import type { NodeKeeper } from './node-keeper.ts';
 import { ProgramChanges } from './program-changes.ts';
-import type { Strike, Strikes } from './targets.ts';
+import type { NodeEffect, NodeEffects } from './targets.ts';
 import { readReference, resolveReference, type TargetContext } from './targets.ts';
 
 /** One fault in force, of any kind. Each callback is called once; those of link faults are called immediately, unless hosts must confirm their rules. */
@@ -55,7 +55,7 @@ export function createNodeFault(
   keeper: NodeKeeper,
   disks: Disks,
 ): ActiveFault {
-  let strikes: Strikes = new Map();
+  let nodeEffects: NodeEffects = new Map();
   let loss: PowerCutLoss = {};
   let hasData: readonly NodeId[] | undefined;
   const damaged: NodeId[] = [];
@@ -71,27 +71,27 @@ export function createNodeFault(
 
   return {
     begin(done) {
-      const struck = (result: Strikes, lost: PowerCutLoss = {}, withData?: readonly NodeId[]): void => {
-        strikes = result;
+      const injected = (result: NodeEffects, lost: PowerCutLoss = {}, withData?: readonly NodeId[]): void => {
+        nodeEffects = result;
         loss = lost;
         hasData = withData;
-        const comeBack = how === 'pause' || damage === 'wipe' ? [] : damage === undefined ? inForce(strikes) : damaged;
+        const comeBack = how === 'pause' || damage === 'wipe' ? [] : damage === undefined ? inForce(nodeEffects) : damaged;
         for (const node of comeBack) keeper.onceStarted(node, (boot) => (boots[node] = boot));
         done();
       };
-      if (how === 'kill') keeper.kill(id, nodes, struck, whileDown);
-      else if (how === 'pause') keeper.pause(id, nodes, struck);
-      else keeper.powerCut(id, nodes, struck);
+      if (how === 'kill') keeper.kill(id, nodes, injected, whileDown);
+      else if (how === 'pause') keeper.pause(id, nodes, injected);
+      else keeper.powerCut(id, nodes, injected);
     },
     end: (done) => keeper.release(id, done),
     proof() {
-      if (damage === 'wipe') return proveLoss(strikes, damaged);
-      if (damage !== undefined) return proveDamage(id, strikes, damaged, boots, disks);
-      const stopped = inForce(strikes);
-      if (stopped.length === 0) return proveStrikes(strikes, {});
-      if (how === 'pause') return proveStrikes(strikes, { stopped });
-      if (how === 'kill') return proveStrikes(strikes, { exited: stopped, boots: { ...boots } });
-      return proveStrikes(strikes, { loss: { ...loss }, boots: { ...boots }, ...defined({ hasData }) });
+      if (damage === 'wipe') return proveLoss(nodeEffects, damaged);
+      if (damage !== undefined) return proveDamage(id, nodeEffects, damaged, boots, disks);
+      const stopped = inForce(nodeEffects);
+      if (stopped.length === 0) return proveInjection(nodeEffects, {});
+      if (how === 'pause') return proveInjection(nodeEffects, { stopped });
+      if (how === 'kill') return proveInjection(nodeEffects, { exited: stopped, boots: { ...boots } });
+      return proveInjection(nodeEffects, { loss: { ...loss }, boots: { ...boots }, ...defined({ hasData }) });
     },
   };
 }
@@ -110,7 +110,7 @@ export function createRestartFault(
   }: { readonly keeper: NodeKeeper; readonly clock: Clock; readonly cluster: Pick<Cluster, 'processes' | 'clock'> },
   { settings, isLasting = false }: { readonly settings?: JsonObject; readonly isLasting?: boolean } = {},
 ): ActiveFault {
-  const strikes = new Map<NodeId, Strike>();
+  const nodeEffects = new Map<NodeId, NodeEffect>();
   const boots: Record<NodeId, number> = {};
   const left = [...groups];
   const restarts: GracefulRestart[] = [];
@@ -134,8 +134,8 @@ export function createRestartFault(
 
   function restartGroup(nodes: readonly NodeId[], next: () => void): void {
     for (const node of nodes) keeper.onceStarted(node, (boot) => (boots[node] = boot));
-    const restarted = (struck: Strikes): void => {
-      for (const [node, strike] of struck) strikes.set(node, strike);
+    const restarted = (result: NodeEffects): void => {
+      for (const [node, nodeEffect] of result) nodeEffects.set(node, nodeEffect);
       next();
     };
     keeper.restart(id, nodes, settings ?? {}, timed(restarted), (node, done) => {
@@ -153,11 +153,11 @@ export function createRestartFault(
   }
 
   /** Wraps the callback of a restart that begins now, so that its times are recorded. */
-  function timed(done: (struck: Strikes) => void): (struck: Strikes) => void {
+  function timed(done: (result: NodeEffects) => void): (result: NodeEffects) => void {
     const fromMs = roundMs(clock.now());
-    return (struck) => {
-      for (const node of inForce(struck)) restarts.push({ node, fromMs, toMs: roundMs(clock.now()) });
-      done(struck);
+    return (result) => {
+      for (const node of inForce(result)) restarts.push({ node, fromMs, toMs: roundMs(clock.now()) });
+      done(result);
     };
   }
 
@@ -168,41 +168,46 @@ export function createRestartFault(
     },
     end(done) {
       if (!isLasting) left.length = 0;
-      ended = () => restore(settings === undefined || isLasting ? [] : [...strikes.keys()], done);
+      ended = () => restore(settings === undefined || isLasting ? [] : [...nodeEffects.keys()], done);
       if (!isRestarting) ended();
     },
     restarts: () => [...restarts],
     proof() {
       const times = isLasting ? { givenAtMs: { ...givenAtMs }, ...defined({ completedAtMs, unchanged: changes?.unchanged }) } : {};
-      const proof = proveStrikes(strikes, { restarted: inForce(strikes), boots: { ...boots }, ...defined({ settings }), ...times });
+      const proof = proveInjection(nodeEffects, {
+        restarted: inForce(nodeEffects),
+        boots: { ...boots },
+        ...defined({ settings }),
+        ...times,
+      });
       // A node that was already down gets a lasting change at its next start.
-      return isLasting && proof.state === 'merged' && strikes.size > 0 ? { ...proof, state: 'in-force' } : proof;
+      return isLasting && proof.state === 'merged' && nodeEffects.size > 0 ? { ...proof, state: 'in-force' } : proof;
     },
   };
 }
 
 /**
- * A node that was already down counts as struck, because the fault concerns its disk. A disk that is already lost cannot be wiped again.
+ * A node that was already down counts as affected, because the fault concerns its disk. A disk that is already lost cannot be wiped again.
  * The nodes in the effect's `lost` stay down until the end of the run, even if the schedule ends the fault earlier.
  */
-function proveLoss(strikes: Strikes, wiped: readonly NodeId[]): Proof {
-  const proof = proveStrikes(strikes, wiped.length === 0 ? {} : { exited: inForce(strikes), lost: wiped });
+function proveLoss(nodeEffects: NodeEffects, wiped: readonly NodeId[]): Proof {
+  const proof = proveInjection(nodeEffects, wiped.length === 0 ? {} : { exited: inForce(nodeEffects), lost: wiped });
   return proof.state === 'missing' || wiped.length === 0 ? proof : { ...proof, state: 'in-force' };
 }
 
 /** The fault is `idle` if the disk has no old, durable bytes that could be damaged. */
 function proveDamage(
   id: string,
-  strikes: Strikes,
+  nodeEffects: NodeEffects,
   reached: readonly NodeId[],
   boots: Readonly<Record<NodeId, number>>,
   disks: Disks,
 ): Proof {
-  if (reached.length === 0) return proveStrikes(strikes, {});
+  if (reached.length === 0) return proveInjection(nodeEffects, {});
   const damaged = disks.effect(id).damaged.map((damage) => ({ ...damage }));
   const refused = reached.filter((node) => disks.lost(node) !== undefined);
-  const effect: JsonObject = { exited: inForce(strikes), damaged, boots: { ...boots }, ...(refused.length === 0 ? {} : { refused }) };
-  const proof = proveStrikes(strikes, effect);
+  const effect: JsonObject = { exited: inForce(nodeEffects), damaged, boots: { ...boots }, ...(refused.length === 0 ? {} : { refused }) };
+  const proof = proveInjection(nodeEffects, effect);
   if (proof.state === 'missing') return proof;
   return { state: damaged.length > 0 ? 'in-force' : 'idle', effect };
 }
@@ -286,7 +291,7 @@ export function createClockFault(id: string, rule: ClockRule, nodes: readonly No
   return createRuleFault(nodes, disks, {
     begin: (node, done) => clocks.begin(id, node, rule, done),
     end: (node, done) => clocks.end(id, node, done),
-    prove: (strikes) => proveStrikes(strikes, { skewed: inForce(strikes), offsetMs: rule.offsetMs, driftPpm: rule.driftPpm }),
+    prove: (nodeEffects) => proveInjection(nodeEffects, { skewed: inForce(nodeEffects), offsetMs: rule.offsetMs, driftPpm: rule.driftPpm }),
   });
 }
 
@@ -295,7 +300,7 @@ export function createDiskFault(id: string, rule: LastingDiskRule, nodes: readon
   return createRuleFault(nodes, disks, {
     begin: (node, done) => disks.setRule(node, id, rule, done),
     end: (node, done) => disks.setRule(node, id, undefined, done),
-    prove: (strikes) => proveDiskRule(rule, strikes, disks.effect(id)),
+    prove: (nodeEffects) => proveDiskRule(rule, nodeEffects, disks.effect(id)),
   });
 }
 
@@ -307,11 +312,11 @@ export function createFailingDiskFault(
   keeper: NodeKeeper,
   disks: Disks,
 ): ActiveFault {
-  let strikes: Strikes = new Map();
+  let nodeEffects: NodeEffects = new Map();
   return {
     begin(done) {
       keeper.failDisks(id, nodes, rule, (result) => {
-        strikes = result;
+        nodeEffects = result;
         done();
       });
     },
@@ -324,37 +329,37 @@ export function createFailingDiskFault(
         () => keeper.release(id, done),
       );
     },
-    proof: () => proveDiskRule(rule, strikes, disks.effect(id)),
+    proof: () => proveDiskRule(rule, nodeEffects, disks.effect(id)),
   };
 }
 
 interface NodeRule {
   begin(node: NodeId, done: Done): void;
   end(node: NodeId, done: Done): void;
-  prove(strikes: Strikes): Proof;
+  prove(nodeEffects: NodeEffects): Proof;
 }
 
 function createRuleFault(nodes: readonly NodeId[], disks: Disks, rule: NodeRule): ActiveFault {
-  let strikes: Strikes = new Map();
+  let nodeEffects: NodeEffects = new Map();
   return {
     begin(done) {
       const isLost = (node: NodeId): boolean => disks.lost(node) !== undefined;
       askEach(nodes, isLost, rule.begin, (result) => {
-        strikes = result;
+        nodeEffects = result;
         done();
       });
     },
     end(done) {
       askEach(nodes, () => false, rule.end, done);
     },
-    proof: () => rule.prove(strikes),
+    proof: () => rule.prove(nodeEffects),
   };
 }
 
-function proveDiskRule({ kind }: LastingDiskRule, strikes: Strikes, { calls, damaged, hasFitted }: DiskEffect): Proof {
+function proveDiskRule({ kind }: LastingDiskRule, nodeEffects: NodeEffects, { calls, damaged, hasFitted }: DiskEffect): Proof {
   const done = { slow: 'delayed', fail: 'failed', skip: 'skipped' } as const;
   const effect: JsonObject = kind === 'misdirect' ? { damaged: damaged.map((damage) => ({ ...damage })) } : { [done[kind]]: calls };
-  const proof = proveStrikes(strikes, inForce(strikes).length > 0 ? effect : {});
+  const proof = proveInjection(nodeEffects, inForce(nodeEffects).length > 0 ? effect : {});
   if (proof.state !== 'in-force') return proof;
   return calls + damaged.length > 0 || hasFitted === true ? proof : { state: 'idle', effect };
 }
@@ -407,12 +412,12 @@ function askEach(
   nodes: readonly NodeId[],
   isLost: (node: NodeId) => boolean,
   ask: (node: NodeId, done: Done) => void,
-  done: (strikes: Strikes) => void,
+  done: (nodeEffects: NodeEffects) => void,
 ): void {
-  const strikes = new Map<NodeId, Strike>();
-  const conclude = (node: NodeId, strike: Strike): void => {
-    strikes.set(node, strike);
-    if (strikes.size === nodes.length) done(strikes);
+  const nodeEffects = new Map<NodeId, NodeEffect>();
+  const conclude = (node: NodeId, nodeEffect: NodeEffect): void => {
+    nodeEffects.set(node, nodeEffect);
+    if (nodeEffects.size === nodes.length) done(nodeEffects);
   };
   for (const node of nodes) {
     if (isLost(node)) conclude(node, { state: 'merged' });
@@ -420,15 +425,17 @@ function askEach(
   }
 }
 
-/** If one node could not be struck, the fault is `missing`: it was not the fault that the plan asked for. */
-export function proveStrikes(strikes: Strikes, effect: JsonObject): Proof {
-  const reasons = [...strikes].flatMap(([node, strike]) => (strike.state === 'missing' ? [`${node}: ${strike.reason}`] : []));
+/** If one node could not be affected, the fault is `missing`: it was not the fault that the plan asked for. */
+export function proveInjection(nodeEffects: NodeEffects, effect: JsonObject): Proof {
+  const reasons = [...nodeEffects].flatMap(([node, nodeEffect]) =>
+    nodeEffect.state === 'missing' ? [`${node}: ${nodeEffect.reason}`] : [],
+  );
   if (reasons.length > 0) return { state: 'missing', effect, reason: reasons.join('; ') };
-  if (inForce(strikes).length > 0) return { state: 'in-force', effect };
-  const idle = [...strikes].flatMap(([node, strike]) => (strike.state === 'idle' ? [`${node}: ${strike.reason}`] : []));
+  if (inForce(nodeEffects).length > 0) return { state: 'in-force', effect };
+  const idle = [...nodeEffects].flatMap(([node, nodeEffect]) => (nodeEffect.state === 'idle' ? [`${node}: ${nodeEffect.reason}`] : []));
   return idle.length > 0 ? { state: 'idle', effect, reason: idle.join('; ') } : { state: 'merged', effect };
 }
 
-export function inForce(strikes: Strikes): NodeId[] {
-  return [...strikes].flatMap(([node, { state }]) => (state === 'in-force' ? [node] : []));
+export function inForce(nodeEffects: NodeEffects): NodeId[] {
+  return [...nodeEffects].flatMap(([node, { state }]) => (state === 'in-force' ? [node] : []));
 }

@@ -6,7 +6,9 @@ import { targetOfPartition } from './targets.ts';
 
 const drawnRoles = ['one', 'follower', 'minority'];
 
-/** Replaces a role that leaves a choice by nodes that hold a replica. The stored plan then names them, so a replay strikes the same. */
+/**
+ * Replaces a role that leaves a choice by nodes that hold a replica. The stored plan then names them, so a replay affects the same nodes.
+ */
 export function aimedAtReplicas(spec: FaultSpec, id: string, view: RunView): FaultSpec {
   if ('from' in spec) return { ...spec, from: replicasFor(spec.from, id, view) ?? spec.from };
   const target = replicasFor(spec.kind === 'partition' ? targetOfPartition(spec) : spec.target, id, view);

@@ -17,7 +17,7 @@ import {
 import type { ActiveFault, Proof } from './active-fault.ts';
 import type { Membership } from './membership.ts';
 import type { NodeKeeper } from './node-keeper.ts';
-import type { Strikes } from './targets.ts';
+import type { NodeEffects } from './targets.ts';
 
 export interface ClusterFaultContext {
   readonly cluster: Pick<Cluster, 'control' | 'disks'>;
@@ -129,11 +129,11 @@ export function createController(
       if (!nodes.includes(node)) throw new Error(`${action}: expected one of the nodes ${nodes.join(', ')}, got ${JSON.stringify(node)}`);
       actions.push(`${action} ${node}`);
     };
-    const strike = (action: string, node: NodeId, act: (hold: string, struck: (strikes: Strikes) => void) => void): Promise<void> =>
+    const affect = (action: string, node: NodeId, act: (hold: string, done: (nodeEffects: NodeEffects) => void) => void): Promise<void> =>
       new Promise((resolve, reject) => {
         note(action, node);
-        act(holdOf(id, node), (strikes) => {
-          const result = strikes.get(node);
+        act(holdOf(id, node), (nodeEffects) => {
+          const result = nodeEffects.get(node);
           if (result?.state === 'missing') reject(new Error(`${action} ${node}: ${result.reason}`));
           else resolve();
         });
@@ -142,14 +142,14 @@ export function createController(
       ...running,
       targets,
       leader: () => leader(),
-      kill: (node) => strike('kill', node, (hold, struck) => keeper.kill(hold, [node], struck)),
-      pause: (node) => strike('pause', node, (hold, struck) => keeper.pause(hold, [node], struck)),
+      kill: (node) => affect('kill', node, (hold, done) => keeper.kill(hold, [node], done)),
+      pause: (node) => affect('pause', node, (hold, done) => keeper.pause(hold, [node], done)),
       async rebuild(node) {
         if (typeof cluster.disks === 'string') throw new Error(`rebuild ${node}: ${cluster.disks}, and none of its nodes is ever emptied`);
         if (changesMembers === true) await requireRemoval(node);
-        await strike('rebuild', node, (hold, struck) => keeper.kill(hold, [node], struck, rebuild));
+        await affect('rebuild', node, (hold, done) => keeper.kill(hold, [node], done, rebuild));
       },
-      start: (node) => strike('start', node, (hold, struck) => keeper.release(hold, () => struck(new Map()))),
+      start: (node) => affect('start', node, (hold, done) => keeper.release(hold, () => done(new Map()))),
       isolate(node) {
         note('isolate', node);
         if (!isolations.has(node)) isolations.set(node, applyAround(node, { kind: 'drop' }));

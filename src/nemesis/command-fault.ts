@@ -1,11 +1,11 @@
 /** A fault that the file of `--attach` defines by commands. The cluster runs and proves them; this turns its answers into one proof. */
 import type { Cluster, CommandFaults, CommandProof } from '../cluster/index.ts';
 import { type Done, forAll, type Ms, type NodeId } from '../core/index.ts';
-import { type ActiveFault, inForce, proveStrikes } from './active-fault.ts';
-import type { Strike } from './targets.ts';
+import { type ActiveFault, inForce, proveInjection } from './active-fault.ts';
+import type { NodeEffect } from './targets.ts';
 
 /** Such a fault counts as idle, so it meets no goal. */
-const UNPROVEN: Strike = { state: 'idle', reason: 'ran, effect not checked: it has no `proof`' };
+const UNPROVEN: NodeEffect = { state: 'idle', reason: 'ran, effect not checked: it has no `proof`' };
 
 interface CommandFaultContext {
   readonly cluster: Pick<Cluster, 'state'>;
@@ -54,14 +54,14 @@ export function createCommandFault(
     begin: (done) => forAll(nodes, beginOn, done),
     end: (done) => forAll(ends, endOne, done),
     proof() {
-      const strikes = new Map([...proofs].map(([node, proof]) => [node, strikeOf(proof)]));
+      const nodeEffects = new Map([...proofs].map(([node, proof]) => [node, effectOf(proof)]));
       const isUnproven = [...proofs.values()].some(({ state }) => state === 'unproven');
-      return proveStrikes(strikes, { ...(inForce(strikes).length > 0 && { isProven: true }), ...(isUnproven && { isUnproven }) });
+      return proveInjection(nodeEffects, { ...(inForce(nodeEffects).length > 0 && { isProven: true }), ...(isUnproven && { isUnproven }) });
     },
   };
 }
 
-function strikeOf(proof: CommandProof): Strike {
+function effectOf(proof: CommandProof): NodeEffect {
   if ('reason' in proof) return proof;
   return proof.state === 'unproven' ? UNPROVEN : { state: proof.state };
 }

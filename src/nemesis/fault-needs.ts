@@ -61,7 +61,7 @@ export interface FaultSupport {
   readonly connections: boolean;
   /** Whether single packets can be dropped. */
   readonly packets: boolean;
-  /** Why only partitions can strike links between nodes. Undefined if other faults can too. */
+  /** Why only partitions can affect links between nodes. Undefined if other faults can too. */
   readonly onlyCuts: string | undefined;
   /** The types of these messages, if the system names them. */
   readonly messageTypes: readonly string[];
@@ -99,7 +99,7 @@ export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, s
   const services = lastingServices(system);
   const stdio = stdioOf(system);
   const isDurable = notesDurable(system);
-  // A fault on single messages may strike any link, so all must carry frames, and none TLS.
+  // A fault on single messages may affect any link, so all must carry frames, and none TLS.
   const isFramed = services.every(({ nodes }) => nodes.framed === true);
   const { faults = {} } = system.catalog;
   const isSimulated = capabilities === undefined;

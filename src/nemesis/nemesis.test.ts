@@ -189,7 +189,7 @@ describe('a fault that waits for a message', () => {
     return report('unmet');
   };
 
-  it('strikes its sender, and without the message any node, if the schedule was drawn', () => {
+  it('affects its sender, and without the message any node, if the schedule was drawn', () => {
     expect(playUp(true)).toMatchObject({ state: 'in-force', target: [expect.stringMatching(/^n\d$/)], beganAtMs: 2500 });
   });
 

@@ -114,7 +114,7 @@ export interface Nemesis {
   leader(): { readonly node: NodeId; readonly epoch: number | undefined } | undefined;
 }
 
-/** An added step waits this long for a leader, and then strikes another node. */
+/** An added step waits this long for a leader, and then affects another node. */
 const ADDED_WAIT_MS: Ms = 5000;
 
 /** Throws `FaultlineError` if the schedule refers to steps or nodes that do not exist. */
@@ -178,7 +178,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       schedule.push(added);
       steps.push(step);
       whenDone.set(step, done);
-      step.strike();
+      step.inject();
       return step;
     },
     ...rolesIn(leaderships, plan),
@@ -196,30 +196,30 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       keeper.died(node, diskFailed);
     },
     returned(node) {
-      for (const step of steps) if (stateUnder(step.report().kind) === 'down' && step.struck?.includes(node) === true) step.end();
+      for (const step of steps) if (stateUnder(step.report().kind) === 'down' && step.affected?.includes(node) === true) step.end();
     },
     restart: (targets, done) => keeper.restart('control', targets, {}, () => done()),
     loadGate: context.loadGate,
     beginCore(done, core) {
       if (core !== undefined) ofCore = coreSteps(core);
-      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) strikeCore(done);
-      else endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? strikeCore(done) : done(error)));
+      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) injectCore(done);
+      else endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? injectCore(done) : done(error)));
     },
     endAll,
     reports: () => steps.map((step) => step.report()),
     active: () => steps.filter(isAtWork).map((step) => step.title),
   };
 
-  function strikeCore(done: Done): void {
+  function injectCore(done: Done): void {
     const ended = [...steps];
-    // Whether the core elects a leader is checked for the whole core phase, not for the stop that struck the leader.
+    // Whether the core elects a leader is checked for the whole core phase, not for the stop that affected the leader.
     const coreContext: StepContext = { ...context, failoverMaxMs: Number.POSITIVE_INFINITY, correctProof: checkCoreProof, ofCore: true };
     const stops = ofCore.map((step, i) => new Step(step, schedule.length + i, coreContext));
     steps.push(...stops);
     // The core stops begin before the other faults end, so that a node that must stay down is not started in between.
     for (const step of ended) step.giveUp();
     context.triggers.close();
-    for (const stop of stops) stop.strike();
+    for (const stop of stops) stop.inject();
     for (const step of ended) step.end();
     heal(
       ofCore.map(({ id }) => id),
@@ -303,7 +303,7 @@ const ISOLATION_OUTLASTS_MS = 3000;
 function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper: NodeKeeper, steps: readonly Step[]) {
   const { plan, cluster, faults = {} } = options;
   const { nodes } = plan.system;
-  const resolved = (step: string): readonly NodeId[] | undefined => steps.find(({ id }) => id === step)?.struck;
+  const resolved = (step: string): readonly NodeId[] | undefined => steps.find(({ id }) => id === step)?.affected;
   const replicas = new ReplicaReports();
   const leaderOf = (node: NodeId): NodeId | undefined => leaderships.ofNode(node).leader();
   return {
@@ -342,7 +342,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
     isIsolated: (node, id) =>
       steps.some((other) => {
-        if (other.id === id || other.struck?.includes(node) !== true) return false;
+        if (other.id === id || other.affected?.includes(node) !== true) return false;
         const { kind, endedAtMs = Infinity } = other.report();
         return faults[kind]?.isolates === true && cluster.clock.now() < endedAtMs + ISOLATION_OUTLASTS_MS;
       }),

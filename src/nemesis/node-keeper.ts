@@ -1,6 +1,6 @@
 /**
  * Keeps every node in the state that the active faults require: down while any fault holds it down, paused while any fault holds it paused,
- * otherwise up. The end of a fault removes only its own hold. A power cut waits until all of its targets are free, to strike them at the
+ * otherwise up. The end of a fault removes only its own hold. A power cut waits until all of its targets are free, to affect them at the
  * same time.
  *
  * A node that ended by itself stays down until the heal, unless the run revives it. If it ended because its disk failed,
@@ -11,13 +11,18 @@
  */
 import { type Cluster, disksOf, notBack, type PowerCutLoss, processesOf, type StartOptions } from '../cluster/index.ts';
 import { type Done, FaultlineError, GRACE_FACTOR, type JsonObject, type LastingDiskRule, type NodeId } from '../core/index.ts';
-import type { Strike, Strikes } from './targets.ts';
+import type { NodeEffect, NodeEffects } from './targets.ts';
 import { createNodeStates, type Hold } from './targets.ts';
 import { createTurns } from './turns.ts';
 
 export interface NodeKeeper {
-  /** `whileDown` is called for each node once it is down and before anything can start it; its error makes the strike `missing`. */
-  kill(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void, whileDown?: (node: NodeId, done: Done) => void): void;
+  /** `whileDown` is called for each node once it is down and before anything can start it; its error makes the effect `missing`. */
+  kill(
+    fault: string,
+    nodes: readonly NodeId[],
+    done: (nodeEffects: NodeEffects) => void,
+    whileDown?: (node: NodeId, done: Done) => void,
+  ): void;
   /**
    * Stops the node in an orderly way, and calls `done` when it runs again, unless another fault holds it down. `settings` are added to the
    * node's own until this fault restarts it again. `whileDown`: as for `kill`.
@@ -26,15 +31,15 @@ export interface NodeKeeper {
     fault: string,
     nodes: readonly NodeId[],
     settings: JsonObject,
-    done: (strikes: Strikes) => void,
+    done: (nodeEffects: NodeEffects) => void,
     whileDown?: (node: NodeId, done: Done) => void,
   ): void;
   /** The node has these settings in addition from its next start on. */
   addSettings(fault: string, node: NodeId, settings: JsonObject): void;
-  pause(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void): void;
+  pause(fault: string, nodes: readonly NodeId[], done: (nodeEffects: NodeEffects) => void): void;
   powerCut(fault: string, nodes: readonly NodeId[], done: PowerCutDone): void;
   /** Makes disk calls of these nodes fail. They go on until they end by themselves. The fault removes the rule before its `release`. */
-  failDisks(fault: string, nodes: readonly NodeId[], rule: LastingDiskRule, done: (strikes: Strikes) => void): void;
+  failDisks(fault: string, nodes: readonly NodeId[], rule: LastingDiskRule, done: (nodeEffects: NodeEffects) => void): void;
   /** Removes the fault's holds. Calls `done` when every node without other holds runs again (or cannot be started). */
   release(fault: string, done: () => void): void;
   /** Calls the listener once, at the node's next boot. */
@@ -55,7 +60,7 @@ export interface NodeKeeper {
 }
 
 /** See `Disks.powerCut`. */
-type PowerCutDone = (strikes: Strikes, loss: PowerCutLoss, hasData: readonly NodeId[] | undefined) => void;
+type PowerCutDone = (nodeEffects: NodeEffects, loss: PowerCutLoss, hasData: readonly NodeId[] | undefined) => void;
 
 export interface NodeKeeperEvents {
   /** The nodes of each service that this node needs. */
@@ -87,16 +92,16 @@ export function createNodeKeeper(
   const disks = disksOf(cluster);
 
   return {
-    kill: (fault, targets, done, whileDown) => strikeEach(targets, 'downBy', processes.kill, fault, done, whileDown),
+    kill: (fault, targets, done, whileDown) => affectEach(targets, 'downBy', processes.kill, fault, done, whileDown),
     restart(fault, targets, settings, done, whileDown) {
       for (const node of targets) stateOf(node).settings.set(fault, settings);
-      strikeEach(targets, 'downBy', processes.stop, fault, (strikes) => release(fault, () => done(strikes)), whileDown);
+      affectEach(targets, 'downBy', processes.stop, fault, (nodeEffects) => release(fault, () => done(nodeEffects)), whileDown);
     },
     addSettings: (fault, node, settings) => void stateOf(node).settings.set(fault, settings),
-    pause: (fault, targets, done) => strikeEach(targets, 'pausedBy', processes.pause, fault, done),
+    pause: (fault, targets, done) => affectEach(targets, 'pausedBy', processes.pause, fault, done),
     powerCut,
     failDisks: (fault, targets, rule, done) =>
-      strikeEach(targets, 'diskFailsBy', (node, answer) => disks.setRule(node, fault, rule, answer), fault, done),
+      affectEach(targets, 'diskFailsBy', (node, answer) => disks.setRule(node, fault, rule, answer), fault, done),
     release,
     onceStarted: (node, listener) => stateOf(node).started.push(listener),
     died,
@@ -141,33 +146,33 @@ export function createNodeKeeper(
     whenSettled(freed, done);
   }
 
-  function strikeEach(
+  function affectEach(
     targets: readonly NodeId[],
     hold: Hold,
-    strikeNode: (node: NodeId, done: Done) => void,
+    affectNode: (node: NodeId, done: Done) => void,
     fault: string,
-    done: (strikes: Strikes) => void,
+    done: (nodeEffects: NodeEffects) => void,
     whileDown?: (node: NodeId, done: Done) => void,
   ): void {
-    const strikes = new Map<NodeId, Strike>();
+    const nodeEffects = new Map<NodeId, NodeEffect>();
     for (const node of targets) stateOf(node)[hold].add(fault);
     for (const node of targets) {
       turns.take([node], (finish) => {
         const state = cluster.state(node);
-        const struckAlready = state === 'down' || (hold === 'pausedBy' && state === 'paused');
-        const conclude = (strike: Strike): void => {
-          strikes.set(node, strike);
-          if (strikes.size === targets.length) done(strikes);
+        const isAlreadyAffected = state === 'down' || (hold === 'pausedBy' && state === 'paused');
+        const conclude = (nodeEffect: NodeEffect): void => {
+          nodeEffects.set(node, nodeEffect);
+          if (nodeEffects.size === targets.length) done(nodeEffects);
           finish();
           settle();
         };
         const answer = (error?: Error): void => {
-          const strike = concludeStrike(node, hold, fault, struckAlready, error);
-          if (whileDown === undefined || strike.state === 'missing') return conclude(strike);
-          whileDown(node, (failure) => conclude(failure === undefined ? strike : { state: 'missing', reason: failure.message }));
+          const nodeEffect = concludeEffect(node, hold, fault, isAlreadyAffected, error);
+          if (whileDown === undefined || nodeEffect.state === 'missing') return conclude(nodeEffect);
+          whileDown(node, (failure) => conclude(failure === undefined ? nodeEffect : { state: 'missing', reason: failure.message }));
         };
-        if (struckAlready) answer();
-        else strikeNode(node, answer);
+        if (isAlreadyAffected) answer();
+        else affectNode(node, answer);
       });
     }
   }
@@ -177,10 +182,10 @@ export function createNodeKeeper(
     turns.take(targets, (finish) => {
       const victims = targets.filter((node) => cluster.state(node) !== 'down');
       const answer = (error?: Error, loss: PowerCutLoss = {}, hasData?: readonly NodeId[]): void => {
-        const strikes = targets.map((node): [NodeId, Strike] => {
-          return [node, concludeStrike(node, 'downBy', fault, !victims.includes(node), error)];
+        const nodeEffects = targets.map((node): [NodeId, NodeEffect] => {
+          return [node, concludeEffect(node, 'downBy', fault, !victims.includes(node), error)];
         });
-        done(new Map(strikes), loss, hasData);
+        done(new Map(nodeEffects), loss, hasData);
         finish();
         settle();
       };
@@ -189,9 +194,9 @@ export function createNodeKeeper(
     });
   }
 
-  function concludeStrike(node: NodeId, hold: Hold, fault: string, struckAlready: boolean, error: Error | undefined): Strike {
-    // A node may also have ended by itself between the state check and the strike.
-    if (struckAlready || (error !== undefined && cluster.state(node) === 'down')) return { state: 'merged' };
+  function concludeEffect(node: NodeId, hold: Hold, fault: string, isAlreadyAffected: boolean, error: Error | undefined): NodeEffect {
+    // A node may also have ended by itself between the state check and the injection.
+    if (isAlreadyAffected || (error !== undefined && cluster.state(node) === 'down')) return { state: 'merged' };
     if (error !== undefined) {
       stateOf(node)[hold].delete(fault);
       return { state: 'missing', reason: error.message };

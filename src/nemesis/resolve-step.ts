@@ -48,7 +48,7 @@ export interface ResolveContext extends TargetContext, ServiceFaultContext, Clus
 /** A step with its roles resolved: its target nodes, and the fault itself. */
 export interface ResolvedStep {
   /** The nodes that `@id` of this step stands for. */
-  readonly struck: readonly NodeId[];
+  readonly affected: readonly NodeId[];
   /** For people: node names, or `from -> to` of links. */
   readonly target: readonly Endpoint[];
   readonly fault: ActiveFault;
@@ -68,53 +68,53 @@ export function resolveStep(step: FaultStep, order: number, context: ResolveCont
 function resolveNodeFault(step: NodeStep, order: number, context: ResolveContext): StepResolution {
   const resolution = resolveTarget(step.target, context, step.id);
   if ('waitsFor' in resolution) return resolution;
-  const struck = (step.kind === 'power-cut' ? context.disks.poweredWith?.(resolution.ends) : undefined) ?? resolution.ends;
-  if (struck.length === 0) return { impossible: `${describeTarget(step.target)} of ${context.nodes.length} nodes is nobody` };
-  if (context.faults[step.kind]?.purpose === 'membership' && struck.length > 1)
-    return { impossible: `${step.kind} takes one node out of the voters, not ${struck.length}` };
-  return { struck, target: struck, fault: createOnNodes(step, order, struck, context) };
+  const affected = (step.kind === 'power-cut' ? context.disks.poweredWith?.(resolution.ends) : undefined) ?? resolution.ends;
+  if (affected.length === 0) return { impossible: `${describeTarget(step.target)} of ${context.nodes.length} nodes is nobody` };
+  if (context.faults[step.kind]?.purpose === 'membership' && affected.length > 1)
+    return { impossible: `${step.kind} takes one node out of the voters, not ${affected.length}` };
+  return { affected, target: affected, fault: createOnNodes(step, order, affected, context) };
 }
 
-function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[], context: ResolveContext): ActiveFault {
+function createOnNodes(step: NodeStep, order: number, affected: readonly NodeId[], context: ResolveContext): ActiveFault {
   const { keeper, clocks, disks } = context;
   const acts = faultKindOf(step.kind, context.faults)?.acts;
   switch (acts?.on) {
     case 'processes': {
       const { how } = acts;
-      if (step.kind === 'kill' && step.ignoresNeeds === true) keeper.ignoreNeedsOnce(struck);
-      if (how !== 'restart') return createNodeFault(step.id, { ...acts, how }, struck, keeper, disks);
+      if (step.kind === 'kill' && step.ignoresNeeds === true) keeper.ignoreNeedsOnce(affected);
+      if (how !== 'restart') return createNodeFault(step.id, { ...acts, how }, affected, keeper, disks);
       const { binary, allAtOnce } = step as NodeStep & { kind: 'restart' };
-      const turns = allAtOnce === true ? [struck] : drawOrder(struck, context.seed, 'restart', step.id).map((node) => [node]);
+      const turns = allAtOnce === true ? [affected] : drawOrder(affected, context.seed, 'restart', step.id).map((node) => [node]);
       return createRestartFault(step.id, turns, context, binary === undefined ? undefined : { settings: { binary }, isLasting: true });
     }
     case 'load':
-      return context.loadGate.createFault(struck);
+      return context.loadGate.createFault(affected);
     case 'clocks':
-      return createClockFault(step.id, acts.rule(step), struck, clocks, disks);
+      return createClockFault(step.id, acts.rule(step), affected, clocks, disks);
     case 'disks': {
       const rule = acts.rule(step);
       return rule.kind === 'fail'
-        ? createFailingDiskFault(step.id, rule, struck, keeper, disks)
-        : createDiskFault(step.id, rule, struck, disks);
+        ? createFailingDiskFault(step.id, rule, affected, keeper, disks)
+        : createDiskFault(step.id, rule, affected, disks);
     }
     case 'services': {
       const own = context.faults[step.kind];
       if (own === undefined) throw new TypeError(`Expected the system to define the fault ${step.kind}.`);
       const { commandFaults } = context.cluster;
-      if (commandFaults?.has(step.kind) === true) return createCommandFault(step.kind, struck, commandFaults, context);
+      if (commandFaults?.has(step.kind) === true) return createCommandFault(step.kind, affected, commandFaults, context);
       const { begin, end, timeoutMs } = own;
       if ('restartWith' in begin)
         return createRestartFault(
           step.id,
-          struck.map((node) => [node]),
+          affected.map((node) => [node]),
           context,
           { settings: begin.restartWith },
         );
       const { id, kind } = step;
-      const ofCluster = { id, kind, order, targets: struck, timeoutMs };
-      if (own.purpose === 'membership') return createMemberFault(ofCluster, struck[0] ?? '', own, context);
+      const ofCluster = { id, kind, order, targets: affected, timeoutMs };
+      if (own.purpose === 'membership') return createMemberFault(ofCluster, affected[0] ?? '', own, context);
       if (isControl(begin)) return createClusterFault(ofCluster, begin, isControl(end) ? end : undefined, context);
-      return createServiceFault(`${id} (${kind})`, { begin, end: isControl(end) ? undefined : end, timeoutMs }, struck, context);
+      return createServiceFault(`${id} (${kind})`, { begin, end: isControl(end) ? undefined : end, timeoutMs }, affected, context);
     }
     default:
       throw new TypeError(`Expected the kind ${step.kind} to say what it does to nodes (\`acts\`), got nothing.`);
@@ -124,12 +124,12 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
 function resolvePartition(step: FaultStep & { kind: 'partition' }, order: number, context: ResolveContext): StepResolution {
   const resolution = resolveTarget(targetOfPartition(step), context, step.id);
   if ('waitsFor' in resolution) return resolution;
-  const struck = resolution.ends;
-  const links = cutLinks(step, struck, drawOrder(context.nodes, context.seed, 'partition', step.id));
+  const affected = resolution.ends;
+  const links = cutLinks(step, affected, drawOrder(context.nodes, context.seed, 'partition', step.id));
   if (links.length === 0) return { impossible: `a partition of shape ${step.shape} cuts no link between ${context.nodes.length} nodes` };
-  const shown = step.shape === 'ring' ? links.map(describeLink) : struck;
+  const shown = step.shape === 'ring' ? links.map(describeLink) : affected;
   const ofClients = step.withClients === true ? linksOfClients(links, context) : [];
-  return { struck, target: shown, fault: linkFault(step, order, [...links, ...ofClients], context) };
+  return { affected, target: shown, fault: linkFault(step, order, [...links, ...ofClients], context) };
 }
 
 /** The same links for the client threads of each node. In each service, the home of thread i is node i mod n. */
@@ -159,8 +159,8 @@ function resolveLinkFault(step: LinkStep, order: number, context: ResolveContext
     .filter((link) => link.from !== link.to && (isNode(link.from) || isNode(link.to)));
   if (links.length === 0) return { impossible: `there is no link from ${describeTarget(step.from)} to ${describeTarget(step.to)}` };
   const named = [from.ends, to.ends].map((ends) => ends.filter(isNode));
-  const struck = named.find((nodes) => nodes.length > 0 && nodes.length < context.nodes.length) ?? named[0] ?? [];
-  return { struck, target: links.map(describeLink), fault: linkFault(step, order, links, context) };
+  const affected = named.find((nodes) => nodes.length > 0 && nodes.length < context.nodes.length) ?? named[0] ?? [];
+  return { affected, target: links.map(describeLink), fault: linkFault(step, order, links, context) };
 }
 
 function linkFault(step: FaultStep, order: number, links: readonly Link[], context: ResolveContext): ActiveFault {

@@ -11,7 +11,7 @@ const WAIT_PROBABILITY = 0.5;
 const WAIT_MAX_MS: Ms = 1000;
 
 export interface SeenOperations {
-  /** After this time, a step strikes without its operation. */
+  /** After this time, a step is injected without its operation. */
   readonly waitMaxMs: Ms;
   isAwaitedBy(step: FaultStep): boolean;
   /** Chooses a class, and calls `fire` at its next operation, or without a cause if there is no class. The returned function disarms it. */

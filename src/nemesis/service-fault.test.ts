@@ -71,7 +71,7 @@ describe('a fault that nodes begin and end on request', () => {
       'merged',
       (cluster) => processesOf(cluster).kill('n1', () => cluster.start('n1', { args: [], config: {} }, () => {})),
     ],
-  ])('whose connection breaks while the node %s is %s', (_, state, strike) => {
+  ])('whose connection breaks while the node %s is %s', (_, state, inject) => {
     const { cluster, runUntil } = createTestWorld(['n1']);
     const fault = createServiceFault('f1 (stale)', { begin }, ['n1'], {
       clock: cluster.clock,
@@ -82,7 +82,7 @@ describe('a fault that nodes begin and end on request', () => {
       cluster: { ...cluster, ask: (_node, _probe, done) => done(new Error('socket hang up')) },
     });
     const states: string[] = [];
-    strike(cluster);
+    inject(cluster);
     fault.begin(() => states.push(fault.proof().state));
     runUntil(5000);
     expect(states).toEqual([state]);

@@ -15,8 +15,8 @@ import {
   type Request,
   type ServiceFault,
 } from '../core/index.ts';
-import { type ActiveFault, proveStrikes } from './active-fault.ts';
-import type { Strike } from './targets.ts';
+import { type ActiveFault, proveInjection } from './active-fault.ts';
+import type { NodeEffect } from './targets.ts';
 
 /** How long the leader is asked to begin a fault. There may be no leader for longer: then the fault has no effect. */
 const BEGIN_BY_LEADER_MS = 2000;
@@ -72,7 +72,7 @@ export function createServiceFault(
   const { cluster, clock, failed } = context;
   const answerMs = timeoutMs ?? (end === undefined ? undefined : ANSWER_TIMEOUT_MS);
   const answers: Record<NodeId, Json> = {};
-  const strikes = new Map<NodeId, Strike>();
+  const nodeEffects = new Map<NodeId, NodeEffect>();
   /** The nodes on which `begin` may have taken effect. */
   const affected = new Set<NodeId>();
   /** The nodes that may still be carrying out `begin`, each with the error of that request. */
@@ -83,8 +83,8 @@ export function createServiceFault(
     const boot = cluster.boot(node);
     const hasEnded = (): boolean => cluster.state(node) === 'down' || cluster.boot(node) !== boot;
     const askedAtMs = clock.now();
-    const conclude = (strike: Strike): void => {
-      strikes.set(node, strike);
+    const conclude = (nodeEffect: NodeEffect): void => {
+      nodeEffects.set(node, nodeEffect);
       done();
     };
     const answered = (error: Error | undefined, answer: Json = null): void => {
@@ -98,7 +98,7 @@ export function createServiceFault(
       else if (end === undefined && context.isNodeIsolated?.(node) === true && !retries.isExpired())
         clock.timer(ASK_AGAIN_MS, () => beginOn(node, done, retries));
       else {
-        strikes.set(node, { state: 'missing', reason: error.message });
+        nodeEffects.set(node, { state: 'missing', reason: error.message });
         const isLate = codeOf(error) === tooLate || clock.now() - askedAtMs >= (answerMs ?? Number.POSITIVE_INFINITY);
         clock.timer(END_NOTICED_MS, () => {
           if (hasEnded() && !isByLeader(begin)) affected.delete(node);
@@ -168,7 +168,7 @@ export function createServiceFault(
         endOn,
         done,
       ),
-    proof: () => proveStrikes(strikes, { answers: { ...answers } }),
+    proof: () => proveInjection(nodeEffects, { answers: { ...answers } }),
   };
 }
 
@@ -237,7 +237,7 @@ function codeOf(error: Error): string | undefined {
   return error instanceof FaultlineError ? error.code : undefined;
 }
 
-/** Whether the leader is asked, not the struck node. */
+/** Whether the leader is asked, not the affected node. */
 export function isByLeader(request: ServiceFault['begin'] | undefined): request is LeaderRequest {
   return typeof request === 'object' && 'reads' in request;
 }

@@ -48,13 +48,13 @@ export interface StepContext extends ResolveContext {
   /** Whether another of the system's own faults may keep this node from answering, although the node is up. */
   isIsolated(node: NodeId, step: string): boolean;
   begun(step: Step): void;
-  /** Called once the fault has struck all its nodes. */
+  /** Called once the fault has affected all its nodes. */
   inForce(): void;
   done(step: Step): void;
   /** Corrects the fault's own proof. */
   correctProof?(proof: Proof): Proof;
   /**
-   * For a drawn schedule: the end of the phase in which its faults must begin. A fault that finds no leader then strikes another node, and
+   * For a drawn schedule: the end of the phase in which its faults must begin. A fault that finds no leader then affects another node, and
    * one whose message does not come begins without it. Absent: such faults are `missing`.
    */
   endOfDrawn?(): Ms;
@@ -98,20 +98,20 @@ export class Step {
     this.#context = context;
   }
 
-  /** For the progress display: the kind, and the nodes it struck. */
+  /** For the progress display: the kind, and the nodes it affected. */
   get title(): string {
-    return [commonNameOf(this.#step), ...('shape' in this.#step ? [this.#step.shape] : []), ...(this.struck ?? [])].join(' ');
+    return [commonNameOf(this.#step), ...('shape' in this.#step ? [this.#step.shape] : []), ...(this.affected ?? [])].join(' ');
   }
 
-  get struck(): readonly NodeId[] | undefined {
-    return this.#resolved?.struck;
+  get affected(): readonly NodeId[] | undefined {
+    return this.#resolved?.affected;
   }
 
   /** Called when the phase begins: waits for the step's trigger. */
   arm(): void {
-    // A drawn fault strikes in any case: its message only lets it strike earlier.
-    const giveUp = (why: string): void => (this.#context.endOfDrawn === undefined ? this.#miss(why) : this.strike());
-    this.#armTrigger(this.#step.when, { fire: (by, cause) => this.strike(by, cause), gaveUp: giveUp, never: giveUp });
+    // A drawn fault is injected in any case: its message only lets it begin earlier.
+    const giveUp = (why: string): void => (this.#context.endOfDrawn === undefined ? this.#miss(why) : this.inject());
+    this.#armTrigger(this.#step.when, { fire: (by, cause) => this.inject(by, cause), gaveUp: giveUp, never: giveUp });
   }
 
   /** Called after a change that the step's targets may have waited for. */
@@ -168,10 +168,10 @@ export class Step {
   }
 
   /** Begins the step as soon as its targets are known. `by`: the node whose message or event set it off. */
-  strike(by?: NodeId, cause?: Cause): void {
+  inject(by?: NodeId, cause?: Cause): void {
     this.state = 'resolving';
     this.#cause = cause;
-    // If a client sent the message, there is no node to strike.
+    // If a client sent the message, there is no node to affect.
     this.#setOffBy = by !== undefined && this.#context.nodes.includes(by) ? by : undefined;
     const can = this.#context.can(this.#step.kind);
     if (can !== true) return this.#miss(can);
@@ -213,7 +213,7 @@ export class Step {
     this.#dropTriggers();
     this.state = 'waiting';
     this.#timer = clock.timer(Math.min(seen.waitMaxMs, forMs / 2), () => begin());
-    this.#disarms.push(seen.arm(this.id, resolution.struck, begin));
+    this.#disarms.push(seen.arm(this.id, resolution.affected, begin));
   }
 
   #begin(resolution: ResolvedStep, forMs: Ms | undefined = this.#step.forMs): void {
@@ -221,7 +221,7 @@ export class Step {
     this.#resolved = resolution;
     this.state = 'beginning';
     this.beganAtMs = roundMs(this.#context.clock.now());
-    this.#absence = this.#leaderStruck(resolution);
+    this.#absence = this.#leaderAffected(resolution);
     this.#context.record('fault-begin', { id: this.id, kind: this.#step.kind, target: resolution.target });
     // A fault of the system begins with a request or a command, which the node may be unable to answer while it is held.
     if (Object.hasOwn(this.#context.faults, this.#step.kind)) this.#cause?.release(true);
@@ -269,12 +269,12 @@ export class Step {
     this.#timer = undefined;
   }
 
-  #leaderStruck({ struck }: ResolvedStep): LeaderAbsence | undefined {
+  #leaderAffected({ affected }: ResolvedStep): LeaderAbsence | undefined {
     const { leadership, nodes } = this.#context;
     const leader = leadership.leader();
     const epoch = leadership.highestEpoch();
-    if (leader === undefined || epoch === undefined || !struck.includes(leader)) return undefined;
-    const others = nodes.filter((node) => !struck.includes(node));
+    if (leader === undefined || epoch === undefined || !affected.includes(leader)) return undefined;
+    const others = nodes.filter((node) => !affected.includes(node));
     const canLead = this.#context.whoServes({ nodes, up: others, cuts: [] }).length > 0;
     return beginAbsence(this.#step, canLead, epoch, this.#context.disturbed(this.id));
   }

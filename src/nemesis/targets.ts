@@ -39,13 +39,13 @@ export interface TargetContext {
 /** `waitsFor` names what is still missing. */
 type Resolution<T> = { readonly ends: readonly T[] } | { readonly waitsFor: string };
 
-export type Strike = { readonly state: 'in-force' | 'merged' } | { readonly state: 'idle' | 'missing'; readonly reason: string };
+export type NodeEffect = { readonly state: 'in-force' | 'merged' } | { readonly state: 'idle' | 'missing'; readonly reason: string };
 
 /**
  * The effect of the fault on each node. `merged`: the node was already down (or paused, or lost permanently). `idle`: the node could do
  * nothing that would have an effect.
  */
-export type Strikes = ReadonlyMap<NodeId, Strike>;
+export type NodeEffects = ReadonlyMap<NodeId, NodeEffect>;
 
 /** `key` identifies the random choice within the run: the step's id and which end of the links. */
 export function resolveTarget(target: Target, context: TargetContext, ...key: readonly string[]): Resolution<NodeId> {
@@ -125,9 +125,9 @@ export function referredSteps(steps: readonly FaultStep[]): ReadonlySet<string |
 }
 
 export function resolveReference({ step, others }: Reference, context: Pick<TargetContext, 'nodes' | 'resolved'>): Resolution<NodeId> {
-  const struck = context.resolved(step);
-  if (struck === undefined) return { waitsFor: `step ${step} to begin` };
-  return { ends: others ? context.nodes.filter((node) => !struck.includes(node)) : struck };
+  const affected = context.resolved(step);
+  if (affected === undefined) return { waitsFor: `step ${step} to begin` };
+  return { ends: others ? context.nodes.filter((node) => !affected.includes(node)) : affected };
 }
 
 /** Returns the same fault on any node, if its target was one of these roles. */

@@ -50,7 +50,7 @@ export interface TestWorld {
 }
 
 /** How long the world takes to carry out a call. */
-const strikeMs = 5;
+const effectMs = 5;
 const startMs = 50;
 
 export function createTestWorld(nodes: readonly NodeId[]): TestWorld {
@@ -104,16 +104,16 @@ export function createTestWorld(nodes: readonly NodeId[]): TestWorld {
       });
     },
     processes: {
-      kill: (node, done) => ask('kill', node, strikeMs, ['up', 'paused'], () => states.set(node, 'down'), done),
-      stop: (node, done) => ask('stop', node, strikeMs, ['up', 'paused'], () => states.set(node, 'down'), done),
-      pause: (node, done) => ask('pause', node, strikeMs, ['up'], () => states.set(node, 'paused'), done),
-      resume: (node, done) => ask('resume', node, strikeMs, ['paused'], () => states.set(node, 'up'), done),
+      kill: (node, done) => ask('kill', node, effectMs, ['up', 'paused'], () => states.set(node, 'down'), done),
+      stop: (node, done) => ask('stop', node, effectMs, ['up', 'paused'], () => states.set(node, 'down'), done),
+      pause: (node, done) => ask('pause', node, effectMs, ['up'], () => states.set(node, 'paused'), done),
+      resume: (node, done) => ask('resume', node, effectMs, ['paused'], () => states.set(node, 'up'), done),
     },
-    clocks: { skew: (node, rule, done) => ask('skew', node, strikeMs, anyState, () => clocks.set(node, rule), done) },
+    clocks: { skew: (node, rule, done) => ask('skew', node, effectMs, anyState, () => clocks.set(node, rule), done) },
     disks: {
       powerCut(victims, done) {
         calls.push(`power-cut ${victims.join(',')} @${clock.now()}`);
-        clock.timer(strikeMs, () => {
+        clock.timer(effectMs, () => {
           const refusal = victims.map((node) => refusals.get(`power-cut ${node}`)).find((error) => error !== undefined);
           if (refusal !== undefined) return done(refusal);
           for (const node of victims) states.set(node, 'down');
@@ -121,10 +121,10 @@ export function createTestWorld(nodes: readonly NodeId[]): TestWorld {
         });
       },
       setRule: (node, fault, rule, done) =>
-        ask('disk', node, strikeMs, rule?.kind === 'rot' ? ['down'] : anyState, () => disks.apply(node, fault, rule), done),
+        ask('disk', node, effectMs, rule?.kind === 'rot' ? ['down'] : anyState, () => disks.apply(node, fault, rule), done),
       effect: disks.effect,
-      rebuild: (node, done) => ask('rebuild', node, strikeMs, ['down'], () => {}, done),
-      wipe: (node, done) => ask('wipe', node, strikeMs, ['down'], () => disks.wipe(node), done),
+      rebuild: (node, done) => ask('rebuild', node, effectMs, ['down'], () => {}, done),
+      wipe: (node, done) => ask('wipe', node, effectMs, ['down'], () => disks.wipe(node), done),
     },
     lost: disks.lost,
     connect: () => ({ open: false, send: (_request, done) => done({ ok: false, error: 'refused' }), close: () => {} }),

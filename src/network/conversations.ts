@@ -16,14 +16,14 @@ import {
 import type { FaultRecord } from './link-decision.ts';
 
 /** A reset that breaks a connection now. */
-export interface Strike {
+export interface ResetEffect {
   readonly fault: FaultRecord;
   readonly isOrderly: boolean;
-  /** The share of the struck chunk that is delivered before the connection breaks. */
+  /** The share of the affected chunk that is delivered before the connection breaks. */
   readonly keeps?: number | undefined;
 }
 
-/** The part of a chunk that a strike delivers: at least one byte, unless that is all. */
+/** The part of a chunk that a reset delivers: at least one byte, unless that is all. */
 export function keptPart(chunk: Buffer, keeps: number): Buffer {
   const byteCount = Math.max(1, Math.floor(chunk.length * keeps));
   return chunk.subarray(0, Math.min(chunk.length - 1, byteCount));
@@ -36,11 +36,11 @@ interface Pair {
 }
 
 /** A reset with `loses`, on one pair. */
-interface WaitingReset extends Strike {
+interface WaitingReset extends ResetEffect {
   readonly rule: ResetRule;
-  /** Requests or replies that have passed since the last strike. */
+  /** Requests or replies that have passed since it last broke a connection. */
   passed: number;
-  strikesLeft: number;
+  resetsLeft: number;
 }
 
 export class Conversations {
@@ -64,7 +64,7 @@ export class Conversations {
   arm({ from, to }: Link, fault: FaultRecord, rule: ResetRule): void {
     for (const pair of [this.#pair({ from, to }), this.#pair({ from: to, to: from })]) {
       if (pair.waitingResets.some((reset) => reset.fault === fault)) continue;
-      const reset = { fault, rule, isOrderly: rule.orderly === true, keeps: rule.keeps, passed: 0, strikesLeft: rule.count ?? 1 };
+      const reset = { fault, rule, isOrderly: rule.orderly === true, keeps: rule.keeps, passed: 0, resetsLeft: rule.count ?? 1 };
       pair.waitingResets = [...pair.waitingResets, reset];
     }
   }
@@ -99,8 +99,8 @@ export class Conversation {
     this.#now = now;
   }
 
-  /** If this returns a strike, the carrier must break the connection instead of delivering the chunk. */
-  diallerSends(): Strike | undefined {
+  /** If this returns an effect, the carrier must break the connection instead of delivering the chunk. */
+  diallerSends(): ResetEffect | undefined {
     const { use } = this.#pair;
     use.requests += 1;
     use.lastRequestAtMs = this.#now();
@@ -115,7 +115,7 @@ export class Conversation {
   }
 
   /** Like `diallerSends`. */
-  targetSends(): Strike | undefined {
+  targetSends(): ResetEffect | undefined {
     const { use } = this.#pair;
     if (!this.#isReplyOwed) {
       use.pushes += 1;
@@ -139,7 +139,7 @@ export class Conversation {
   }
 
   /** Adds this connection to the effect of the fault that broke it. A dialler that has closed its socket waits for nothing. */
-  noteBroken({ fault }: Strike, hasDiallerClosed: boolean): void {
+  noteBroken({ fault }: ResetEffect, hasDiallerClosed: boolean): void {
     this.tap?.disconnected(fault.id);
     const { from, to } = this.#pair.use;
     const isReplyLost = !hasDiallerClosed && this.#isReplyOnItsWay;
@@ -154,23 +154,23 @@ export class Conversation {
     });
   }
 
-  /** A chunk is struck by at most one reset. Another one whose turn it is strikes the next chunk. */
-  #meet(what: 'request' | 'reply' | 'push'): Strike | undefined {
-    let strike: Strike | undefined;
+  /** A chunk is affected by at most one reset. Another one whose turn it is affects the next chunk. */
+  #meet(what: 'request' | 'reply' | 'push'): ResetEffect | undefined {
+    let effect: ResetEffect | undefined;
     for (const reset of this.#pair.waitingResets) {
       const isAwaited = what === 'push' ? reset.keeps !== undefined : reset.rule.loses === what;
-      if (!isAwaited || reset.strikesLeft === 0) continue;
+      if (!isAwaited || reset.resetsLeft === 0) continue;
       reset.fault.seen += 1;
-      if (strike !== undefined || reset.passed < (reset.rule.skip ?? 0)) {
+      if (effect !== undefined || reset.passed < (reset.rule.skip ?? 0)) {
         reset.passed += 1;
         continue;
       }
       reset.passed = 0;
-      reset.strikesLeft -= 1;
+      reset.resetsLeft -= 1;
       reset.fault.affected += 1;
       reset.fault.connectionsReset += 1;
-      strike = reset;
+      effect = reset;
     }
-    return strike;
+    return effect;
   }
 }

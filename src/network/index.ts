@@ -11,7 +11,7 @@ export {
   readServiceCredentials,
   type ServiceCredentials,
 } from './client-connection.ts';
-export type { Conversation, Strike } from './conversations.ts';
+export type { Conversation, ResetEffect } from './conversations.ts';
 export { keptPart } from './conversations.ts';
 export { escapedPath, type Framing, http1, lengthPrefixed, stream, UNDESCRIBED } from './framings.ts';
 export {

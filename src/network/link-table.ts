@@ -13,7 +13,7 @@ import {
   type ResetRule,
   roundMs,
 } from '../core/index.ts';
-import { type Conversation, Conversations, type Strike } from './conversations.ts';
+import { type Conversation, Conversations, type ResetEffect } from './conversations.ts';
 import {
   applyRules,
   cutsLink,
@@ -57,7 +57,7 @@ export interface LinkTable extends Links {
   onChange(listener: (begun: string | undefined) => void): () => void;
   /** Called once for each new connection that `from` dials to `to`; a refusal is counted. */
   refuses(link: Link): boolean;
-  /** Called once for each connection that `from` has dialled to `to`, by a carrier whose connections resets with `loses` can strike. */
+  /** Called once for each connection that `from` has dialled to `to`, by a carrier whose connections resets with `loses` can break. */
   converse(link: Link, isStream?: boolean): Conversation;
   /** The listener is called for each `reset` without `loses` that begins. */
   onReset(listener: ResetListener): () => void;
@@ -83,7 +83,7 @@ export interface ProxySocket {
 }
 
 /** Breaks the open connections that carry the link, and returns their number. */
-type ResetListener = (link: Link, strike: Strike) => number;
+type ResetListener = (link: Link, effect: ResetEffect) => number;
 
 type PacketCounts = Pick<ReturnType<Links['effect']>, 'seen' | 'affected'>;
 
@@ -192,8 +192,8 @@ class RuledLinks implements LinkTable {
 
   #beginReset(link: Link, fault: FaultRecord, rule: ResetRule): void {
     if (rule.loses !== undefined) return this.#conversations.arm(link, fault, rule);
-    const strike = { fault, isOrderly: rule.orderly === true };
-    for (const listener of [...this.#resetListeners]) fault.connectionsReset += listener(link, strike);
+    const effect = { fault, isOrderly: rule.orderly === true };
+    for (const listener of [...this.#resetListeners]) fault.connectionsReset += listener(link, effect);
   }
 
   remove(fault: string): void {

@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import type { Address, Endpoint, Frame, Link } from '../core/index.ts';
-import { type Conversation, keptPart, type Strike } from './conversations.ts';
+import { type Conversation, keptPart, type ResetEffect } from './conversations.ts';
 import type { Framing } from './framings.ts';
 import { isHeldOpen, listSockets, lookUpLater } from './kernel-sockets.ts';
 import { Lane } from './lane.ts';
@@ -61,9 +61,9 @@ export class ProxiedConnection {
   #isCut = false;
   #isOver = false;
   /** A reset has broken the connection, or a blackhole has silenced it. */
-  #isStruck = false;
+  #isBrokenOff = false;
   /** The reset that breaks the connection once the first part of a reply has arrived. */
-  #dueStrike: Strike | undefined;
+  #dueReset: ResetEffect | undefined;
   #callerHasEnded = false;
   #destroyed: (() => void) | undefined;
 
@@ -104,7 +104,7 @@ export class ProxiedConnection {
       splitter: splitters.back,
       delivered: (byteCount) => this.#conversation.diallerReceives(byteCount),
       silenced: () => this.#forward.silence(),
-      finished: () => (this.#dueStrike === undefined ? this.#passEnd(this.#target, caller, this.#forward) : this.#close(this.#dueStrike)),
+      finished: () => (this.#dueReset === undefined ? this.#passEnd(this.#target, caller, this.#forward) : this.#close(this.#dueReset)),
     });
     this.#back.deliverTo(caller);
     this.#sockets.add(caller);
@@ -126,7 +126,7 @@ export class ProxiedConnection {
 
   /** Called when rules have ended, or when those of the fault `begun` have begun. The connection stalls while one of its links is cut. */
   linksChanged(begun: string | undefined): void {
-    if (this.#isOver || this.#isStruck) return;
+    if (this.#isOver || this.#isBrokenOff) return;
     const isCut = this.#areLinksCut();
     const isWaiting = !this.#isOpen || !this.#forward.isEmpty || !this.#back.isEmpty;
     if (isCut && isWaiting && begun !== undefined) this.#options.table.countKeptBack(this.#links, begun);
@@ -155,53 +155,53 @@ export class ProxiedConnection {
 
   #fromCaller(chunk: Buffer): void {
     this.#conversation.tap?.sent('forward', chunk);
-    const strike = this.#forward.isDiscarded ? undefined : this.#conversation.diallerSends();
-    if (strike === undefined) this.#forward.receive(chunk);
-    else this.breakOff(strike);
+    const effect = this.#forward.isDiscarded ? undefined : this.#conversation.diallerSends();
+    if (effect === undefined) this.#forward.receive(chunk);
+    else this.breakOff(effect);
   }
 
   #fromTarget(chunk: Buffer): void {
     this.#conversation.tap?.sent('back', chunk);
-    if (this.#dueStrike !== undefined) return;
-    const strike = this.#back.isDiscarded ? undefined : this.#conversation.targetSends();
-    if (strike?.keeps !== undefined) return this.#breakOffAfter(keptPart(chunk, strike.keeps), strike);
-    if (strike !== undefined) return void this.breakOff(strike);
-    if (!this.#isStruck) this.#options.heard?.();
+    if (this.#dueReset !== undefined) return;
+    const effect = this.#back.isDiscarded ? undefined : this.#conversation.targetSends();
+    if (effect?.keeps !== undefined) return this.#breakOffAfter(keptPart(chunk, effect.keeps), effect);
+    if (effect !== undefined) return void this.breakOff(effect);
+    if (!this.#isBrokenOff) this.#options.heard?.();
     this.#back.receive(chunk);
   }
 
   /** Resets or ends both sides, and drops the pending data. Returns whether a side was still open. */
-  breakOff(strike: Strike): boolean {
-    if (this.#isStruck || (this.#caller.destroyed && (this.#target?.destroyed ?? true))) return false;
-    this.#conversation.noteBroken(strike, this.#caller.destroyed || (this.#callerHasEnded && this.#hasGivenUp()));
+  breakOff(effect: ResetEffect): boolean {
+    if (this.#isBrokenOff || (this.#caller.destroyed && (this.#target?.destroyed ?? true))) return false;
+    this.#conversation.noteBroken(effect, this.#caller.destroyed || (this.#callerHasEnded && this.#hasGivenUp()));
     // The connection was still being dialled, so it is certain for the caller that nothing was forwarded.
     if (!this.#isOpen) this.#options.refused('the connection was reset');
-    this.#close(strike);
+    this.#close(effect);
     return true;
   }
 
   /** The part passes the link like any other bytes, behind those that are on their way. */
-  #breakOffAfter(part: Buffer, strike: Strike): void {
-    this.#dueStrike = strike;
-    this.#conversation.noteBroken(strike, this.#caller.destroyed);
+  #breakOffAfter(part: Buffer, effect: ResetEffect): void {
+    this.#dueReset = effect;
+    this.#conversation.noteBroken(effect, this.#caller.destroyed);
     this.#forward.discard();
-    if (this.#target !== undefined) (strike.isOrderly ? closeInOrder : reset)(this.#target);
+    if (this.#target !== undefined) (effect.isOrderly ? closeInOrder : reset)(this.#target);
     this.#back.receive(part);
     this.#back.end();
   }
 
-  #close({ isOrderly }: Strike): void {
+  #close({ isOrderly }: ResetEffect): void {
     this.#stopCarrying();
     for (const socket of this.#sockets) {
       if (isOrderly) closeInOrder(socket);
-      else if (this.#dueStrike === undefined) reset(socket);
+      else if (this.#dueReset === undefined) reset(socket);
       // Node takes a reset that arrives together with bytes for an orderly end.
       else setTimeout(() => reset(socket), FRAGMENT_GAP_MS);
     }
   }
 
   #stopCarrying(): void {
-    this.#isStruck = true;
+    this.#isBrokenOff = true;
     for (const lane of [this.#forward, this.#back]) lane.discard();
   }
 
@@ -209,7 +209,7 @@ export class ProxiedConnection {
   fallInto({ accepted, dialled }: Blackhole): void {
     const caller = this.#caller;
     const target = this.#target;
-    if (this.#isStruck || !this.#isOpen || caller.remoteAddress === undefined || target?.localAddress === undefined) return;
+    if (this.#isBrokenOff || !this.#isOpen || caller.remoteAddress === undefined || target?.localAddress === undefined) return;
     this.#stopCarrying();
     accepted.push({ source: { host: caller.remoteAddress, port: caller.remotePort ?? 0 }, targetPort: caller.localPort ?? 0 });
     dialled.push({ source: { host: target.localAddress, port: target.localPort ?? 0 }, targetPort: target.remotePort ?? 0 });
@@ -258,7 +258,7 @@ export class ProxiedConnection {
   /** During a cut a failed dial is not reported: a real kernel would keep trying, so the target is dialled again after the cut. */
   #notDialled(reason: string): void {
     this.#target = undefined;
-    if (!this.#caller.destroyed && !this.#isCut && !this.#isStruck) this.#refuse(reason);
+    if (!this.#caller.destroyed && !this.#isCut && !this.#isBrokenOff) this.#refuse(reason);
   }
 
   #refuse(reason: string): void {
@@ -268,7 +268,7 @@ export class ProxiedConnection {
 
   #callerEnded(): void {
     this.#callerHasEnded = true;
-    if (!this.#isStruck) this.#conversation.diallerCloses();
+    if (!this.#isBrokenOff) this.#conversation.diallerCloses();
     // Nothing is dialled before the heal, which looks again. So until then, the answer only frees the socket.
     if (this.#isCut && this.#target === undefined) lookUpLater(() => this.#dropIfGivenUp());
     else this.#dropIfGivenUp();
@@ -288,7 +288,7 @@ export class ProxiedConnection {
   }
 
   #callerClosed(): void {
-    if (!this.#isStruck && !this.#callerHasEnded) this.#conversation.diallerCloses();
+    if (!this.#isBrokenOff && !this.#callerHasEnded) this.#conversation.diallerCloses();
     this.#back.discard();
     if (this.#isOpen) this.#forward.end();
     else this.#target?.destroy();

@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import type { Address, Done, Endpoint, Frame, Link } from '../core/index.ts';
-import type { Strike } from './conversations.ts';
+import type { ResetEffect } from './conversations.ts';
 import type { Framing } from './framings.ts';
 import { type Listener, openListener } from './listener.ts';
 import { ProxiedConnection, type ProxiedConnectionOptions } from './proxied-connection.ts';
@@ -130,10 +130,10 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
     return (from === dialler && to === target) || (from === target && to === dialler);
   }
 
-  function resetAll(link: Link, strike: Strike): number {
+  function resetAll(link: Link, effect: ResetEffect): number {
     if (!carries(link)) return 0;
     let resetCount = 0;
-    for (const connection of connections) if (connection.breakOff(strike)) resetCount += 1;
+    for (const connection of connections) if (connection.breakOff(effect)) resetCount += 1;
     return resetCount;
   }
 

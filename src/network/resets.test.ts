@@ -65,22 +65,22 @@ describe.each([
   it('loses a request, and breaks only its connection', async () => {
     const other = await open();
     rig.applyBack('f1', { kind: 'reset', orderly, loses: 'request' });
-    const struck = await open();
-    struck.caller.socket.write('?');
-    await broken(struck, state);
-    expect(textOf(struck.target)).toBe('');
+    const affected = await open();
+    affected.caller.socket.write('?');
+    await broken(affected, state);
+    expect(textOf(affected.target)).toBe('');
     await roundTrip(other);
     expect(rig.table.effect('f1').broken).toEqual([{ ...pair, connections: 1, requestsOpen: 1, repliesLost: 0 }]);
   });
 
   it('loses a reply, but no greeting', async () => {
     rig.apply('f1', { kind: 'reset', orderly, loses: 'reply' });
-    const struck = await open();
-    await pass(struck.target, struck.caller, 'hello');
-    await pass(struck.caller, struck.target, '?');
-    struck.target.socket.write('!');
-    await broken(struck, state);
-    expect(textOf(struck.caller)).toBe('hello');
+    const affected = await open();
+    await pass(affected.target, affected.caller, 'hello');
+    await pass(affected.caller, affected.target, '?');
+    affected.target.socket.write('!');
+    await broken(affected, state);
+    expect(textOf(affected.caller)).toBe('hello');
     expect(rig.table.effect('f1').broken).toEqual([{ ...pair, connections: 1, requestsOpen: 1, repliesLost: 1 }]);
   });
 });
@@ -117,7 +117,7 @@ describe('an orderly reset', () => {
 });
 
 describe('a reset that waits', () => {
-  it('lets `skip` replies pass before each of its `count` strikes, also if it names both directions', async () => {
+  it('lets `skip` replies pass before each of its `count` resets, also if it names both directions', async () => {
     const rule = { kind: 'reset', loses: 'reply', skip: 2, count: 2 } as const;
     const rules = [pair, { from: 'b', to: 'a' }].map((link) => ({ link, rule }));
     rig.table.apply('f1', 0, rules);
@@ -142,7 +142,7 @@ describe('a reset that waits', () => {
     await pass(target, caller, 'news');
   });
 
-  it('strikes nothing after its end', async () => {
+  it('affects nothing after its end', async () => {
     rig.apply('f1', { kind: 'reset', loses: 'request' });
     rig.table.remove('f1');
     await roundTrip(await open());

@@ -61,7 +61,7 @@ export {
   describeOps,
   describeRules,
   describeStarvation,
-  describeStruck,
+  describeAffected,
   describeTarget,
   describeUnsent,
   evaluatedRules,

@@ -122,10 +122,10 @@ function buildVariants(
       problems.push({ code: 'unknown-node', path, message: `expected one of ${nodes.join(', ')} after the @, got "${node}"` });
       continue;
     }
-    for (const struck of node === undefined ? nodes : [node]) {
-      const other = variants[struck];
-      if (other !== undefined) problems.push(badValue(path, `expected one bug a node, got "${other}" and "${name}" in ${struck}`));
-      variants[struck] = name;
+    for (const affected of node === undefined ? nodes : [node]) {
+      const other = variants[affected];
+      if (other !== undefined) problems.push(badValue(path, `expected one bug a node, got "${other}" and "${name}" in ${affected}`));
+      variants[affected] = name;
     }
   }
   return variants;

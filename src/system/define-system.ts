@@ -174,7 +174,7 @@ function withSettings(act: unknown, { settings }: Field, defaults: JsonObject): 
   };
 }
 
-/** If a node consists of several programs, each can be struck alone: `kill-redis`, `pause-sentinel`. */
+/** If a node consists of several programs, a fault can affect each alone: `kill-redis`, `pause-sentinel`. */
 function faultsOfPrograms({ name, sidecars = [] }: SystemDefinition): Record<string, ServiceFault> {
   const programs = sidecars.length === 0 ? [] : [name, ...sidecars];
   const act =

@@ -68,7 +68,7 @@ function returning<F extends Callable>(expected: Expected<F>, ...otherwise: [] |
   };
 }
 
-/** Like `returning`, for a function that is given the answers of nodes which a fault may have struck. */
+/** Like `returning`, for a function that is given the answers of nodes which a fault may have affected. */
 function reading<F extends Callable>(expected: Schema, otherwise: ReturnType<F>): Field<F> {
   return {
     schema: aFunction,

@@ -26,7 +26,7 @@ interface Headline {
   /** Faults that the headline names. */
   readonly faults: readonly string[];
   /** Nodes that the first fault affected. */
-  readonly struck: readonly string[];
+  readonly affected: readonly string[];
 }
 
 /**
@@ -47,7 +47,7 @@ function headlineOf(plan: Plan): Headline {
     headline: finding === undefined ? '' : describeFinding(finding),
     answeredBy: event !== undefined && isClientEvent(event) ? event.node : undefined,
     faults: finding?.cause?.faults ?? [],
-    struck: verdict.faults[0]?.target ?? [],
+    affected: verdict.faults[0]?.target ?? [],
   };
 }
 
@@ -81,9 +81,9 @@ describe.each(seeds)('a node that answers stale reads, seed %i', (seed) => {
   });
 
   it('is named without the kill of the leader, because the same happens without it', () => {
-    const { headline, struck } = headlineOf(planOf(seed, [killed]));
+    const { headline, affected } = headlineOf(planOf(seed, [killed]));
     // If n5 itself was the leader, the kill is a cause: n5 missed the writes until its restart.
-    if (!struck.includes('n5')) expect(headline).toMatch(wrong);
+    if (!affected.includes('n5')) expect(headline).toMatch(wrong);
   });
 
   it('is named with the partition if it is a leader that answers stale reads only while it is cut off', () => {

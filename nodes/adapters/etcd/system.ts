@@ -38,7 +38,7 @@ export const etcd: System = defineSystem({
     const { binary, snapshotCount } = config;
     const { heartbeatMs, electionMs } = timeoutsOf(config, Object.keys(addresses).length);
     const clientUrl = `http://127.0.0.1:${ports.client}`;
-    // Clients in other services learn this address from the cluster, so faults must strike it.
+    // Clients in other services learn this address from the cluster, so faults must affect it.
     const announced = otherPorts === undefined ? clientUrl : `http://${otherPorts.clientAddresses[node]}`;
     const urlOf = (name: NodeId): string => `http://${addresses[name]}`;
     return {

@@ -24,7 +24,7 @@ it("draws Maelstrom's four partitions", () => {
   expect(new Set(shapes)).toEqual(new Set([1, 2, 3, 'ring']));
 });
 
-it('strikes one type of messages', () => {
+it('affects one type of messages', () => {
   expect(draw({ names: ['drop:gossip_ok'] })[0]).toMatchObject({ kind: 'drop', match: { type: 'gossip_ok' } });
   expect(() => draw({ names: ['kill:gossip'] })).toThrow('expected a type of messages only after drop');
   expect(() => draw({ names: ['partitions'] })).toThrow('--nemesis: expected partition, kill');

@@ -1,6 +1,6 @@
 /**
- * In a campaign, the goals of services and links count over the runs of an entry: what one run has not struck, another may have. The goals
- * that concern a run as a whole do not, since such a run proves nothing.
+ * In a campaign, the goals of services and links count over the runs of an entry: what one run has not affected, another may have. The
+ * goals that concern a run as a whole do not, since such a run proves nothing.
  */
 import { type Goal, isMet, openGoals, type RunSummary } from '../../core/index.ts';
 

@@ -190,10 +190,10 @@ function hasDangling(fields: JsonObject | undefined, { remaining }: ReferenceCon
 
 /** The nodes that the reference stands for. Undefined if its step never began, or affected links instead of nodes. */
 function nodesOf({ step, others }: Reference, { plan, timeline }: ReferenceContext): readonly NodeId[] | undefined {
-  const struck = timeline.steps.get(step)?.target;
+  const affected = timeline.steps.get(step)?.target;
   const { nodes } = plan.system;
-  if (struck === undefined || struck.length === 0 || !struck.every((name) => nodes.includes(name))) return undefined;
-  return others ? nodes.filter((node) => !struck.includes(node)) : struck;
+  if (affected === undefined || affected.length === 0 || !affected.every((name) => nodes.includes(name))) return undefined;
+  return others ? nodes.filter((node) => !affected.includes(node)) : affected;
 }
 
 /** Replaces each role by the nodes that had it in the run: the plan is easier to read, and depends on less. */
@@ -210,19 +210,19 @@ export function nameTargets(plan: Plan, timeline: Timeline, only?: string): Plan
 }
 
 function nameTarget(step: FaultStep, nodes: readonly NodeId[], timeline: Timeline): FaultStep {
-  const struck = timeline.steps.get(step.id)?.target ?? [];
-  if (struck.length === 0) return step;
+  const affected = timeline.steps.get(step.id)?.target ?? [];
+  if (affected.length === 0) return step;
   if ('from' in step) {
-    const ends = endsOf(struck, nodes);
+    const ends = endsOf(affected, nodes);
     const role = (end: string | readonly NodeId[]): boolean =>
       typeof end === 'string' && end !== 'nodes' && end !== 'clients' && end !== 'any';
     if (ends === undefined || (!role(step.from) && !role(step.to))) return step;
     return { ...step, from: role(step.from) ? ends.from : step.from, to: role(step.to) ? ends.to : step.to };
   }
   // For a ring, the history has links, and the step has no target.
-  if (!struck.every((name) => nodes.includes(name))) return step;
+  if (!affected.every((name) => nodes.includes(name))) return step;
   if ('target' in step && typeof step.target !== 'string' && step.target !== undefined) return step;
-  return { ...step, target: struck };
+  return { ...step, target: affected };
 }
 
 /** Writes links as all pairs of two groups of nodes. Undefined if that is not possible, or if an end is not a node. */

@@ -14,10 +14,10 @@ const faults = [
   kill('f6', 'one'),
 ];
 const plan: Plan = { ...smallPlan, faults, core: { stops: [{ node: 'n2', how: 'dead' }], cuts: [] } };
-const struck = [['n1'], ['n1'], ['n4'], ['n2 -> n1'], ['n3 -> n5'], ['n2']];
+const affected = [['n1'], ['n1'], ['n4'], ['n2 -> n1'], ['n3 -> n5'], ['n2']];
 const history = historyOf(
   phase('safety', 500),
-  ...faults.map(({ id }, i) => nemesis('fault-begin', 1000 * (i + 1), { id, target: struck[i] ?? [] })),
+  ...faults.map(({ id }, i) => nemesis('fault-begin', 1000 * (i + 1), { id, target: affected[i] ?? [] })),
   phase('core', 9000),
 );
 const elections = [
@@ -26,7 +26,7 @@ const elections = [
 ];
 const run = { plan, history, elections };
 
-it('replaces names by the roles of their time, or by the fault that has struck the node before', () => {
+it('replaces names by the roles of their time, or by the fault that has affected the node before', () => {
   expect(withRoles(plan, run).faults).toEqual([
     kill('f1', 'leader'),
     kill('f2', '@f1'),

@@ -12,7 +12,7 @@ export interface LedRun {
 }
 
 /**
- * Replaces named nodes by the roles that they had in that run when the fault began. A follower that an earlier fault has struck becomes a
+ * Replaces named nodes by the roles that they had in that run when the fault began. A follower that an earlier fault has affected becomes a
  * reference to that fault. The faults of an application name services already.
  */
 export function withRoles(plan: Plan, run: LedRun): Plan {
@@ -51,7 +51,7 @@ function roleOf(target: LinkEnd, { nodes, leader, earlier }: Moment): string | u
   if (named.length === 0) return undefined;
   if (named.length === 1 && named[0] === leader) return 'leader';
   if (named.length === nodes.length - 1 && !named.includes(leader)) return 'followers';
-  const same = earlier.find(([, struck]) => struck.target.toSorted().join() === named.toSorted().join());
+  const same = earlier.find(([, injected]) => injected.target.toSorted().join() === named.toSorted().join());
   if (same !== undefined) return `@${same[0]}`;
   return named.length === 1 ? 'follower' : undefined;
 }

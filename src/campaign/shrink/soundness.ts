@@ -19,10 +19,10 @@ import type { FailureClass } from './failure-class.ts';
  */
 export function isSound(plan: Plan, original: Plan, failure: FailureClass, system?: ResolvedSystem): boolean {
   const damagesDisk = (kind: string): boolean => faultKindOf(kind)?.damagesDisk === true;
-  const isRecoverable = (of: Plan): boolean => struckCount(of, damagesDisk) <= minorityOf(of.system.nodes.length);
+  const isRecoverable = (of: Plan): boolean => affectedCount(of, damagesDisk) <= minorityOf(of.system.nodes.length);
   if (isRecoverable(original) && !isRecoverable(plan)) return false;
   const isBearable = (of: Plan): boolean =>
-    struckCount(of, (kind) => liesIn(system?.catalog.faults).includes(kind)) <= liarsMaxOf(of, system);
+    affectedCount(of, (kind) => liesIn(system?.catalog.faults).includes(kind)) <= liarsMaxOf(of, system);
   if (isBearable(original) && !isBearable(plan)) return false;
   const survives = ({ system: { config } }: Plan): boolean =>
     kindsOf(plan).every((kind) => system?.services.every(({ promises }) => promises.tolerates?.(kind, config) !== false) ?? true);
@@ -48,7 +48,7 @@ function liarsMaxOf(plan: Plan, system: ResolvedSystem | undefined): number {
 }
 
 /** The largest possible number of nodes that suffer faults of the kinds that count: a role may be a different node each time. */
-function struckCount(plan: Plan, counts: (kind: string) => boolean): number {
+function affectedCount(plan: Plan, counts: (kind: string) => boolean): number {
   const { system } = plan;
   const named = new Set<NodeId>();
   let others = 0;

@@ -25,7 +25,7 @@ import {
   takenForGood,
 } from '../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../findings/index.ts';
-import { describeStruck, readable, stepLines } from '../../report/index.ts';
+import { describeAffected, readable, stepLines } from '../../report/index.ts';
 import { stepsOf } from '../../run/index.ts';
 import { type PlanSize, phaseOf } from './search.ts';
 
@@ -290,7 +290,7 @@ function describeBegin(value: JsonObject, plan: Plan, { effects, open, taken }: 
   const step = plan.faults.find((each) => each.id === id);
   if (step === undefined) return undefined;
   const target = Array.isArray(value['target']) ? value['target'].map(String) : [];
-  const what = `${id}: ${step.kind} of ${describeStruck({ target, cut: linksCutBy(plan, { id, target }) })}`;
+  const what = `${id}: ${step.kind} of ${describeAffected({ target, cut: linksCutBy(plan, { id, target }) })}`;
   const gone = faultKindOf(step.kind)?.isForGood ? takenForGood(effects.get(id)) : [];
   if (gone.length === 0) {
     open.add(id);

@@ -166,7 +166,7 @@ export class AttachedNode {
     const { host, commands } = this.#requireRemote();
     // The kill would hide a crash after which a supervisor has just started the node again.
     await this.#look();
-    await this.#strike(async () => {
+    await this.#inject(async () => {
       await host.kill(commands);
       this.#context.outages.end(this.name);
       this.#context.setRunning(this.name, false);
@@ -177,7 +177,7 @@ export class AttachedNode {
 
   async pause(): Promise<void> {
     const { host, commands } = this.#requireRemote();
-    await this.#strike(async () => {
+    await this.#inject(async () => {
       await host.pause(commands);
       this.#context.outages.begin(this.name, 'paused', 'stopped');
       this.state = 'paused';
@@ -186,7 +186,7 @@ export class AttachedNode {
 
   async resume(): Promise<void> {
     const { host, commands } = this.#requireRemote();
-    await this.#strike(async () => {
+    await this.#inject(async () => {
       this.#context.outages.end(this.name);
       await host.resume(commands);
       this.state = 'up';
@@ -204,7 +204,7 @@ export class AttachedNode {
     };
   }
 
-  async #strike(act: () => Promise<void>): Promise<void> {
+  async #inject(act: () => Promise<void>): Promise<void> {
     if (this.state === 'down') throw new FaultlineError('node-down', `Expected ${this.name} to run, but it is down.`);
     try {
       await this.#change(act);

@@ -12,7 +12,7 @@ export interface DiskTally {
 export type DiskError = 'EIO' | 'ENOSPC';
 
 /**
- * The rules of the faults that strike one disk. `failure`, `skips` and `slowed` also count the disk call in the tally of each fault that
+ * The rules of the faults that affect one disk. `failure`, `skips` and `slowed` also count the disk call in the tally of each fault that
  * changes it, so the disk must call each of them at most once for a call.
  */
 export class DiskRules {

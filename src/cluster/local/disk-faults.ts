@@ -117,7 +117,7 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
         if (refused !== undefined && readTracers(Number(refused)).length === 0) continue;
         if (refused !== undefined) isRefused = true;
         if (line.startsWith('strace: ')) said = line;
-        else if (/\((?:INJECTED|DELAYED)\)/.test(line)) struck(node, own, line);
+        else if (/\((?:INJECTED|DELAYED)\)/.test(line)) noteAffectedSync(node, own, line);
       }
     });
     void tracer.then(() => {
@@ -136,7 +136,7 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
   }
 
   /** `line`: a sync as strace shows it, like `fsync(7) = -1 EIO (Input/output error) (INJECTED)`. */
-  function struck(node: NodeId, own: TracedNode, line: string): void {
+  function noteAffectedSync(node: NodeId, own: TracedNode, line: string): void {
     const result = !line.includes('(INJECTED)') ? undefined : line.includes('EIO') ? 'fail' : 'skip';
     if (result === 'fail') failed(node);
     const of = (kind: string | undefined): string[] => [...own.rules].flatMap(([fault, rule]) => (rule.kind === kind ? [fault] : []));

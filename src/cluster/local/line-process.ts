@@ -1,5 +1,5 @@
 /**
- * A program that the controller talks to on its standard streams, and that is no node: no fault strikes it, and it needs no cluster. It has
+ * A program that the controller talks to on its standard streams, and that is no node: no fault affects it, and it needs no cluster. It has
  * the marks of its run, by which the guard finds it. Its standard error becomes a log of the run.
  */
 import { existsSync, mkdirSync } from 'node:fs';

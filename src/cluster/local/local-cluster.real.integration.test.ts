@@ -248,7 +248,7 @@ describe('a local cluster', () => {
       });
     }
 
-    it('starts and ends it with the node, and lets faults strike it alone', async () => {
+    it('starts and ends it with the node, and lets faults affect it alone', async () => {
       const { cluster, runId, deaths } = await openRun({ system: withHelper() });
       await startAll(cluster);
       const [first = 0] = processesOfN1(runId).filter((pid) =>

@@ -47,16 +47,16 @@ export interface LocalCluster extends RealCluster {
   ports(node: NodeId): Required<Listening> | undefined;
   /** How clients must talk to the ports of this node. */
   schemeOf(node: NodeId): 'http' | 'https';
-  /** Connections that nodes have opened to each other without the proxies, so that no network fault strikes them. */
+  /** Connections that nodes have opened to each other without the proxies, so that no network fault affects them. */
   bypasses(): Promise<Link[]>;
-  /** Connections to ports of containers that nothing declares. Only partitions strike them. */
+  /** Connections to ports of containers that nothing declares. Only partitions affect them. */
   undeclaredLinks(protocol: 'tcp' | 'unix'): Promise<PortLink[]>;
   /** Undefined if no node has run an image. */
   images(): UsedImage[] | undefined;
   /** See `RunSummary`. */
   restarts(): Record<NodeId, number> | undefined;
   /** By node: the folders in which it wrote, and which its last power cut did not reach. */
-  unstruckFolders(): ReadonlyMap<NodeId, readonly string[]>;
+  unaffectedFolders(): ReadonlyMap<NodeId, readonly string[]>;
   /** A worker that has failed again and again up to now. No probe shows that, because a worker is ready at once. */
   workerInCrashLoop(): NodeId | undefined;
 }
@@ -261,7 +261,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     restarts: () => (open.ends.size === 0 ? undefined : Object.fromEntries([...open.ends].map(([node, all]) => [node, all.length]))),
     remarks: () => remarksOf(open),
     startPeriodOf: (node) => open.containers.startPeriodOf(node),
-    unstruckFolders: () => open.containers.unstruckFolders(),
+    unaffectedFolders: () => open.containers.unaffectedFolders(),
     workerInCrashLoop: () => nodes.find((node) => isInCrashLoop(open, node)),
     directAddress(node) {
       const port = localNodes.get(node)?.ports()?.client;
@@ -390,12 +390,12 @@ function diskCalls(open: OpenCluster): Disks {
   return {
     powerCut(victims, done) {
       const answer = drive.bound(done);
-      const struck: LocalNode[] = [];
+      const affected: LocalNode[] = [];
       for (const node of victims) {
         const localNode = localNodeOf(open, node);
         const wrong = localNode instanceof Error ? localNode : localNode.state() === 'down' ? alreadyDown(node) : undefined;
         if (wrong !== undefined) return void setImmediate(() => answer(wrong));
-        if (!(localNode instanceof Error)) struck.push(localNode);
+        if (!(localNode instanceof Error)) affected.push(localNode);
       }
       const hasData: NodeId[] = [];
       const events = {
@@ -406,12 +406,12 @@ function diskCalls(open: OpenCluster): Disks {
           open.machines?.lostPower(node);
         },
         async beforeLoss() {
-          for (const victim of struck) if (await open.writtenData.inspect(victim)) hasData.push(victim.node);
+          for (const victim of affected) if (await open.writtenData.inspect(victim)) hasData.push(victim.node);
         },
       };
       const cut = (): void =>
-        disks.cutPower(struck, events, (error, loss) => {
-          if (error !== undefined) for (const { node, state } of struck) if (state() === 'up') outages.end(node);
+        disks.cutPower(affected, events, (error, loss) => {
+          if (error !== undefined) for (const { node, state } of affected) if (state() === 'up') outages.end(node);
           // A node that started from a disk which is not restored could lose data through no fault of its own.
           if (error instanceof FaultlineError && error.code === notRestoredCode) drive.abandon(error);
           if (loss === undefined) answer(error);

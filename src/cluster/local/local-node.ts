@@ -52,7 +52,7 @@ export interface LocalNode {
   pids(all?: readonly ProcessEntry[]): number[];
   /** The command of its current boot. */
   command(): LaunchCommand | undefined;
-  /** For faults that strike a single program of the node. */
+  /** For faults that affect a single program of the node. */
   programs(): NodePrograms['controls'];
   /** Like `ports`, but if the launch command names them, they are known before the node is ready. */
   listening(): Listening | undefined;

@@ -66,10 +66,10 @@ export interface Container {
   readonly stopSignal: string | undefined;
   /** The command that runs this one beside the node's program, with its variables. Undefined while the node's machine does not run. */
   exec(command: ProgramCommand): ProgramCommand | undefined;
-  /** Why a power cut would strike none of its data; undefined if it would. `heldFile`: the file of an operation that its disk holds. */
+  /** Why a power cut would affect none of its data; undefined if it would. `heldFile`: the file of an operation that its disk holds. */
   whyNoData(heldFile: string | undefined): Promise<string | undefined>;
   /** The folders beside its disk to which it has written what may be meant to last. */
-  unstruck(): Promise<string[]>;
+  unaffected(): Promise<string[]>;
   /** The time limit of its health check, if it has one. */
   readonly healthTimeoutMs?: number | undefined;
 }

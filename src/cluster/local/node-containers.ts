@@ -22,7 +22,7 @@ export class NodeContainers {
   /** The nodes that have been ready with their present volumes. */
   readonly #initialized = new Set<NodeId>();
   /** The folders of each node that were out of the reach of its last power cut. */
-  readonly #unstruck = new Map<NodeId, readonly string[]>();
+  readonly #unaffected = new Map<NodeId, readonly string[]>();
   /** The declared ports that each node has opened in its first start. */
   readonly #opened = new Map<NodeId, Set<number>>();
   readonly #startPeriods = new Map<NodeId, Deadline>();
@@ -150,22 +150,22 @@ export class NodeContainers {
     this.#initialized.delete(node);
   }
 
-  /** The error says why a power cut of these nodes would strike no data, and so would only seem to test their recovery. */
+  /** The error says why a power cut of these nodes would affect no data, and so would only seem to test their recovery. */
   requireData(nodes: readonly NodeId[], done: Done): void {
     const { machines, disks } = this.#parts;
     for (const node of nodes)
       void machines
         ?.containerOf(node)
-        ?.unstruck()
-        .then((folders) => this.#unstruck.set(node, folders));
+        ?.unaffected()
+        .then((folders) => this.#unaffected.set(node, folders));
     if (nodes.some((node) => machines?.containerOf(node) === undefined)) return done();
     callBack(Promise.all(nodes.map((node) => machines?.containerOf(node)?.whyNoData(disks.heldFile?.(node)))), (error, reasons = []) =>
       done(error ?? (reasons.includes(undefined) ? undefined : new FaultlineError('no-data', [...new Set(reasons)].join('; ')))),
     );
   }
 
-  unstruckFolders(): ReadonlyMap<NodeId, readonly string[]> {
-    return new Map([...this.#unstruck].filter(([, folders]) => folders.length > 0));
+  unaffectedFolders(): ReadonlyMap<NodeId, readonly string[]> {
+    return new Map([...this.#unaffected].filter(([, folders]) => folders.length > 0));
   }
 
   images(): UsedImage[] | undefined {

@@ -12,7 +12,7 @@ import { callBack } from './drive.ts';
 import type { LocalNode } from './local-node.ts';
 import { stopTrees } from './process-tree.ts';
 
-/** The disks of a cluster's nodes: the faults that strike them, and what these faults excuse. */
+/** The disks of a cluster's nodes: the faults that affect them, and what these faults excuse. */
 export interface NodeDisks {
   readonly calls: DiskCalls;
   /** The next four are only on FUSE disks. */

@@ -70,7 +70,7 @@ export class ProcessTree {
 
   /**
    * Stops the first processes, or their groups, without the search for the others. On a busy machine that search takes long enough for a
-   * program to finish the work in which a fault was to strike it.
+   * program to finish the work that a fault was to interrupt.
    */
   stopFirsts(reach: 'processes' | 'groups'): void {
     for (const { pid, startTime } of this.#firsts)

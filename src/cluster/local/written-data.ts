@@ -1,5 +1,5 @@
 /**
- * Whether a power cut has struck data of a node. A program that keeps its data beside its data folder
+ * Whether a power cut has affected data of a node. A program that keeps its data beside its data folder
  * would only seem to be tested. A file counts as data if the node has written to it under load, so the
  * files of a set-up or a start, like a pid file, do not count.
  */

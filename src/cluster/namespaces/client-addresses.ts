@@ -14,7 +14,7 @@ export interface ClientAddresses {
   close(): void;
 }
 
-/** `binds`: false if no fault strikes the links of clients, which then need no addresses. */
+/** `binds`: false if no fault affects the links of clients, which then need no addresses. */
 export function bindClients(addresses: Addresses, binds: boolean, dialled?: (thread: ThreadId, node: NodeId) => void): ClientAddresses {
   const current = new AsyncLocalStorage<ThreadId | undefined>();
   const hosts = new Map<unknown, NodeId>(addresses.nodes.flatMap((node) => [node, addresses.node(node)].map((host) => [host, node])));

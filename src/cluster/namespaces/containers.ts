@@ -120,7 +120,7 @@ export class Containers {
           ? undefined
           : this.#enter(node, prepared, { ...command, file: other.file, args: other.args, env: { ...shared, ...other.env } }, beside),
       whyNoData: (heldFile) => this.#whyNoData(node, prepared, heldFile),
-      unstruck: async () => (await this.#writtenBeside(prepared)).filter((folder) => !transient.test(folder)).slice(0, FOLDERS_NAMED_MAX),
+      unaffected: async () => (await this.#writtenBeside(prepared)).filter((folder) => !transient.test(folder)).slice(0, FOLDERS_NAMED_MAX),
     });
     // `restart` starts a container again on a machine that still runs.
     if (pid1 !== undefined) this.#files?.emptyTmpfs(node);
@@ -156,7 +156,7 @@ export class Containers {
     return { file: pathOf('nsenter'), args, env: { ...toolEnvironment(), ...inside.env } };
   }
 
-  /** A node with empty volumes may keep its data in memory, which a power cut does strike. Logs alone are no data. */
+  /** A node with empty volumes may keep its data in memory, which a power cut does affect. Logs alone are no data. */
   async #whyNoData(node: NodeId, prepared: Prepared, heldFile: string | undefined): Promise<string | undefined> {
     // A listing may have to wait for the held operation, which the power cut is meant to prevent.
     if (this.#withData.has(node) || (heldFile !== undefined && !noData.test(posix.basename(heldFile)))) return undefined;

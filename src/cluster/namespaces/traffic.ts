@@ -25,8 +25,8 @@ export function trafficOf(plan: PlannedTraffic, system: ResolvedSystem): Traffic
   // A run with services may add resets on each link that it sees in use, and only the proxies see that.
   const mayAddResets = plan.system?.services !== undefined && faults.some(({ kind }) => kind === 'reset');
   return {
-    proxiesPeers: mayAddResets || faults.some((step) => strikesPeers(step) || mayReset(step)) || (hasFrames && cutsOneWay),
-    proxiesClients: faults.some(strikesClients),
+    proxiesPeers: mayAddResets || faults.some((step) => affectsPeers(step) || mayReset(step)) || (hasFrames && cutsOneWay),
+    proxiesClients: faults.some(affectsClients),
   };
 }
 
@@ -34,12 +34,12 @@ function awaitsMessage({ when, until }: FaultStep): boolean {
   return [when, until].some((time) => time !== undefined && 'event' in time && time.event === 'frame');
 }
 
-function strikesPeers(step: FaultStep): boolean {
+function affectsPeers(step: FaultStep): boolean {
   if (step.kind === 'drop' && step.packets === true) return false;
   return 'from' in step && [step.from, step.to].every((end) => namesIn(end).some((name) => name !== 'clients' && !isClient(name)));
 }
 
-function strikesClients(step: FaultStep): boolean {
+function affectsClients(step: FaultStep): boolean {
   if (step.kind === 'partition') return step.withClients === true;
   return 'from' in step && [step.from, step.to].flatMap(namesIn).some((name) => name === 'clients' || name === 'any' || isClient(name));
 }

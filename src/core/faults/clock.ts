@@ -1,6 +1,6 @@
 import { drawInteger, drawItem } from '../random.ts';
 import type { Ms } from '../time.ts';
-import { type FaultDescription, type FaultFamily, onNodes, type RandomFaultOf, soft, strikesService, type Target } from './description.ts';
+import { type FaultDescription, type FaultFamily, onNodes, type RandomFaultOf, soft, affectsService, type Target } from './description.ts';
 
 const clocks: FaultFamily = {
   title: 'Clocks',
@@ -53,7 +53,7 @@ const jumpOrDrift: Readonly<Record<string, RandomFaultOf<ClockFault>>> = {
 export const clock: FaultDescription<ClockFault> = {
   family: clocks,
   does: 'makes the clock jump, or run too fast or too slow; after the fault it has the correct speed again',
-  goals: [strikesService('wrong clocks', 'has a wrong clock')],
+  goals: [affectsService('wrong clocks', 'has a wrong clock')],
   fields: {
     ...onNodes,
     offsetMs: { holds: 'signed duration', otherwise: 0, about: 'How far the clock jumps; negative: back' },

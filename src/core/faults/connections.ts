@@ -1,5 +1,5 @@
 /** Faults that concern the bytes and packets of a TCP connection, whatever messages it carries. */
-import { type FaultDescription, type FaultFamily, type LinkFault, soft, strikesService } from './description.ts';
+import { type FaultDescription, type FaultFamily, type LinkFault, soft, affectsService } from './description.ts';
 import { links } from './messages.ts';
 
 const connections: FaultFamily = {
@@ -18,7 +18,7 @@ export const fragment: FaultDescription<LinkFault<'fragment'>> = {
   family: connections,
   does: 'delivers chunks of bytes in two parts, a few milliseconds apart',
   onlyWhere: 'on streams, not between nodes that exchange whole messages',
-  goals: [strikesService('split messages', 'has split messages')],
+  goals: [affectsService('split messages', 'has split messages')],
   fields: links,
   yieldsToSystem: true,
   needsStream: true,
@@ -35,7 +35,7 @@ export const blackhole: FaultDescription<LinkFault<'blackhole'>> = {
   family: connections,
   does: 'drops every packet of the open connections, in both directions and for good, while new connections work; only in the world namespaces',
   onlyWhere: 'in `namespaces`',
-  goals: [strikesService('blackholes', 'has silent connections'), { of: 'recovery' }],
+  goals: [affectsService('blackholes', 'has silent connections'), { of: 'recovery' }],
   fields: links,
   yieldsToSystem: true,
   stallsConnections: true,

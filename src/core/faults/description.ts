@@ -107,13 +107,13 @@ export interface FaultDescription<Spec extends { readonly kind: string }> {
 
 /** `test` is a short noun, like `kills`. `event` follows the name of a service or link in a sentence: `is killed`. */
 export type FaultGoal =
-  /** Each service is struck under load. `mayBeIdle`: a correct service may give the fault nothing to affect. */
+  /** Each service is affected under load. `mayBeIdle`: a correct service may give the fault nothing to affect. */
   | { readonly of: 'service'; readonly test: string; readonly event: string; readonly mayBeIdle?: true }
   /** The same, and the disk held data that the node had written. */
   | { readonly of: 'disk'; readonly test: string; readonly event: string }
   /** A node is away for longer than the failover of its service takes. */
   | { readonly of: 'failover'; readonly test: string; readonly event: string }
-  /** A struck node shows that it works again, before a restart can repair it. */
+  /** An affected node shows that it works again, before a restart can repair it. */
   | { readonly of: 'recovery' }
   | LinkGoal;
 
@@ -128,7 +128,7 @@ interface LinkGoal {
 }
 
 /** The goal of a fault that may find nothing to affect. */
-export function strikesService(test: string, event: string): FaultGoal {
+export function affectsService(test: string, event: string): FaultGoal {
   return { of: 'service', test, event, mayBeIdle: true };
 }
 
@@ -177,7 +177,7 @@ export interface ServiceFault {
   readonly rebuilds?: true;
   /** The fault is over as soon as it is answered. */
   readonly isInstant?: true;
-  /** Whom a random schedule strikes. Default: `one`. */
+  /** Which nodes a random schedule affects. Default: `one`. */
   readonly target?: string;
   /**
    * An affected node lies. Returns how many of `nodeCount` nodes may lie in a run: a random schedule lets only so many do it, always the same
@@ -290,10 +290,10 @@ export interface RandomFaultOf<Spec> {
   readonly weight: 'soft' | 'hard' | 'fatal';
   /** It is drawn only if the user names it. */
   readonly isOnRequest?: true;
-  /** Its time in a schedule is filled with many short strikes, each drawn anew. In the simulation, only if the user names it. */
+  /** Its time in a schedule is filled with many short injections, each drawn anew. In the simulation, only if the user names it. */
   readonly isBurst?: true;
   /**
-   * Draws the fault. The step's id is part of the key of every random draw. If the leader is unknown, a fault that suits any node strikes
+   * Draws the fault. The step's id is part of the key of every random draw. If the leader is unknown, a fault that suits any node affects
    * any node. A fault that is named after the leader is drawn nevertheless, and `unmetNeed` reports that it is impossible.
    */
   draw(seed: number, id: string, nodes: readonly NodeId[], leaderIsKnown: boolean): Spec;

@@ -12,7 +12,7 @@ import {
   type RandomFaultOf,
   type ServiceFault,
   soft,
-  strikesService,
+  affectsService,
 } from './description.ts';
 import { bitRot, diskLoss, failedFsync, fullDisk, misdirectedWrite, skippedFsync, slowDisk, truncatedFile } from './disks.ts';
 import { pauseLoad } from './load.ts';
@@ -132,7 +132,7 @@ function describeServiceFault(name: string, fault: ServiceFault): AnyFault {
   return {
     family: { title: name, about: { property, broken, proof, cannotSee, from } },
     does: description,
-    goals: [strikesService(name, `has the fault ${name}`)],
+    goals: [affectsService(name, `has the fault ${name}`)],
     fields: onNodes,
     acts: { on: 'services' },
     ...(isolates === true ? { isolates } : {}),

@@ -1,6 +1,6 @@
 import { drawInteger, drawUnit } from '../random.ts';
 import type { Ms } from '../time.ts';
-import { type FaultDescription, type FaultFamily, hard, type LinkFault, soft, strikesService } from './description.ts';
+import { type FaultDescription, type FaultFamily, hard, type LinkFault, soft, affectsService } from './description.ts';
 
 export const messages: FaultFamily = {
   title: 'Messages and connections',
@@ -28,7 +28,7 @@ const betweenNodes = { from: 'nodes', to: 'nodes' } as const;
 export const delay: FaultDescription<LinkFault<'delay'>> = {
   family: messages,
   does: 'delays each message by a latency, plus up to a jitter',
-  goals: [strikesService('delays', 'has delayed messages')],
+  goals: [affectsService('delays', 'has delayed messages')],
   fields: {
     ...links,
     match,
@@ -56,7 +56,7 @@ export const delay: FaultDescription<LinkFault<'delay'>> = {
 export const drop: FaultDescription<LinkFault<'drop'>> = {
   family: messages,
   does: 'drops all messages, or a share of them',
-  goals: [strikesService('lost messages', 'loses messages')],
+  goals: [affectsService('lost messages', 'loses messages')],
   fields: {
     ...links,
     match,
@@ -92,7 +92,7 @@ export const drop: FaultDescription<LinkFault<'drop'>> = {
 export const duplicate: FaultDescription<LinkFault<'duplicate'>> = {
   family: messages,
   does: 'delivers messages twice',
-  goals: [strikesService('duplicates', 'has duplicate messages')],
+  goals: [affectsService('duplicates', 'has duplicate messages')],
   fields: { ...links, match, probability },
   drawn: {
     duplicate: soft('delivers a share of the messages between nodes twice', (seed, id) => ({
@@ -106,7 +106,7 @@ export const duplicate: FaultDescription<LinkFault<'duplicate'>> = {
 export const reorder: FaultDescription<LinkFault<'reorder'>> = {
   family: messages,
   does: 'delivers messages after others that were sent up to the given time later',
-  goals: [strikesService('reordering', 'has reordered messages')],
+  goals: [affectsService('reordering', 'has reordered messages')],
   fields: {
     ...links,
     match,
@@ -126,7 +126,7 @@ export const reorder: FaultDescription<LinkFault<'reorder'>> = {
 export const corrupt: FaultDescription<LinkFault<'corrupt'>> = {
   family: messages,
   does: "changes a byte in messages; messages of Faultline's nodes have a checksum, so the receiver drops the changed ones",
-  goals: [strikesService('corrupt messages', 'has corrupt messages')],
+  goals: [affectsService('corrupt messages', 'has corrupt messages')],
   fields: { ...links, match, probability },
   drawn: {
     corrupt: soft('changes a byte in a share of the messages between nodes', (seed, id) => ({
@@ -140,7 +140,7 @@ export const corrupt: FaultDescription<LinkFault<'corrupt'>> = {
 export const hold: FaultDescription<LinkFault<'hold'>> = {
   family: messages,
   does: 'holds messages, and delivers them when the fault ends',
-  goals: [strikesService('held messages', 'has held messages')],
+  goals: [affectsService('held messages', 'has held messages')],
   fields: {
     ...links,
     match,

@@ -46,13 +46,13 @@ describe('bridge', () => {
 });
 
 describe('halves, isolate and one-way', () => {
-  const strikes = clusters.chain((order) =>
+  const targeted = clusters.chain((order) =>
     fc.record({ order: fc.constant(order), target: fc.shuffledSubarray(order, { minLength: 1, maxLength: order.length - 1 }) }),
   );
 
   it('halves: each side reaches only itself', () => {
     fc.assert(
-      fc.property(strikes, ({ order, target }) => {
+      fc.property(targeted, ({ order, target }) => {
         const cut = cutLinks({ shape: 'halves' }, target, order);
         for (const node of order) {
           const side = order.filter((peer) => target.includes(peer) === target.includes(node));
@@ -65,7 +65,7 @@ describe('halves, isolate and one-way', () => {
 
   it('isolate: each target reaches no other node, and the others reach each other', () => {
     fc.assert(
-      fc.property(strikes, ({ order, target }) => {
+      fc.property(targeted, ({ order, target }) => {
         const cut = cutLinks({ shape: 'isolate' }, target, order);
         for (const node of order) {
           const view = target.includes(node) ? [node] : order.filter((peer) => !target.includes(peer));
@@ -77,7 +77,7 @@ describe('halves, isolate and one-way', () => {
 
   it('one-way: cuts only the links from the target, or only those to it', () => {
     fc.assert(
-      fc.property(strikes, ({ order, target }) => {
+      fc.property(targeted, ({ order, target }) => {
         const out = cutLinks({ shape: 'one-way' }, target, order);
         const into = cutLinks({ shape: 'one-way', direction: 'in' }, target, order);
         expect(out.length).toBe(target.length * (order.length - target.length));

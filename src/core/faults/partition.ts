@@ -112,13 +112,13 @@ export const partition: FaultDescription<Partition> = {
  * where the ring closes and how a bridge divides the others.
  */
 export function cutLinks(partition: Pick<Partition, 'shape' | 'direction'>, target: readonly NodeId[], order: readonly NodeId[]): Link[] {
-  const struck = new Set(target);
-  const others = order.filter((node) => !struck.has(node));
+  const affected = new Set(target);
+  const others = order.filter((node) => !affected.has(node));
   switch (partition.shape) {
     case 'halves':
       return between(target, others);
     case 'isolate':
-      return pairs(order).flatMap(([a, b]) => (struck.has(a) || struck.has(b) ? between([a], [b]) : []));
+      return pairs(order).flatMap(([a, b]) => (affected.has(a) || affected.has(b) ? between([a], [b]) : []));
     case 'bridge': {
       const middle = Math.floor(others.length / 2);
       return between(others.slice(0, middle), others.slice(middle));

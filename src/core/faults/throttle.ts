@@ -1,5 +1,5 @@
 import { drawInteger } from '../random.ts';
-import { type FaultDescription, hard, type LinkFault, strikesService } from './description.ts';
+import { type FaultDescription, hard, type LinkFault, affectsService } from './description.ts';
 import { links, match, messages } from './messages.ts';
 
 /**
@@ -10,7 +10,7 @@ import { links, match, messages } from './messages.ts';
 export const throttle: FaultDescription<LinkFault<'throttle'>> = {
   family: messages,
   does: 'limits the bytes per second of a link; messages that still wait at the end arrive at once',
-  goals: [strikesService('throttled links', 'has a throttled link')],
+  goals: [affectsService('throttled links', 'has a throttled link')],
   fields: { ...links, match, bytesPerSecond: { holds: 'count', about: 'Maximum bytes per second of each link' } },
   isolates: true,
   drawn: {

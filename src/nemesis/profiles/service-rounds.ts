@@ -109,7 +109,7 @@ function* resetLinks({ lengthMs, isWholeRound }: Slot, runner: ScenarioRunner): 
   const untilMs = Math.min(runner.endMs, view.nowMs() + stormMs);
   for (const place of runner.placesOf(resetStorm)) yield* runner.play(resetStorm, { ...place, untilMs });
   if (!isWholeRound) return;
-  // Truncated replies would count as lost ones, although they strike only a worker's first round trips.
+  // Truncated replies would count as lost ones, although they affect only a worker's first round trips.
   const sleeping = runner.placesOf(sleepingWorker);
   yield* partialReplies(runner);
   for (const link of sleeping) yield* runner.play(sleepingWorker, link, { prelude: splitMeanwhile(link, runner) });

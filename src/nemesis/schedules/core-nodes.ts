@@ -64,8 +64,10 @@ interface Liars {
 
 function withLiars(stops: readonly CoreStop[], { seed, faults, damaged, system }: Liars): CoreStop[] {
   const lies = liesIn(system.catalog.faults);
-  const struck = faults.flatMap((step) => (lies.includes(step.kind) && 'target' in step && Array.isArray(step.target) ? step.target : []));
-  const liars = [...new Set(struck)].filter((node) => !damaged.includes(node));
+  const affected = faults.flatMap((step) =>
+    lies.includes(step.kind) && 'target' in step && Array.isArray(step.target) ? step.target : [],
+  );
+  const liars = [...new Set(affected)].filter((node) => !damaged.includes(node));
   if (liars.length === 0 || !drawItem(liarsShare, seed, 'core', 'liars')) return [...stops];
   const isDamaged = ({ node }: CoreStop) => damaged.includes(node);
   const lying = liars.map((node) => ({ node, how: drawItem(lies, seed, 'core', 'lie', node) }));
@@ -97,10 +99,10 @@ function drawCuts(seed: number, nodeCount: number, core: readonly NodeId[]): Lin
   const majority = majorityOf(nodeCount);
   const order = drawOrder(core, seed, 'core', 'clique');
   const outside = order.slice(majority);
-  const struck = outside.slice(0, drawInteger(0, outside.length, seed, 'core', 'struck'));
+  const affected = outside.slice(0, drawInteger(0, outside.length, seed, 'core', 'struck'));
   const cuts: Link[] = [];
   const isCut = (a: NodeId, b: NodeId): boolean => cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a));
-  for (const node of struck) {
+  for (const node of affected) {
     const out = drawItem([true, false], seed, 'core', 'direction', node);
     const others = drawOrder(core, seed, 'core', 'cut', node).filter((other) => other !== node);
     let twoWay = 1 + others.filter((other) => !isCut(node, other)).length;

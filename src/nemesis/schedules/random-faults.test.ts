@@ -40,11 +40,11 @@ describe('a drawn schedule', () => {
     });
     fc.assert(
       fc.property(requests, (request) => {
-        const strikes = drawSchedule({ ...request, nodes });
-        checkSchedule(strikes, nodes);
-        // A burst is one fault, until the end of its last strike.
-        const lastOf = (step: FaultStep) => strikes.findLast(({ id }) => id.startsWith(`${step.id}-`)) ?? step;
-        const steps = strikes.filter(({ id }) => !id.includes('-')).map((step) => ({ ...step, forMs: end(lastOf(step)) - begin(step) }));
+        const injections = drawSchedule({ ...request, nodes });
+        checkSchedule(injections, nodes);
+        // A burst is one fault, until the end of its last injection.
+        const lastOf = (step: FaultStep) => injections.findLast(({ id }) => id.startsWith(`${step.id}-`)) ?? step;
+        const steps = injections.filter(({ id }) => !id.includes('-')).map((step) => ({ ...step, forMs: end(lastOf(step)) - begin(step) }));
         for (const step of steps) {
           expect(end(step)).toBeLessThan(request.safetyMs);
           expect(end(step)).toBeGreaterThan(begin(step));
@@ -59,7 +59,7 @@ describe('a drawn schedule', () => {
     );
   });
 
-  it.each(['short-pauses', 'resets'])('fills the time of %s with short strikes, one after the other', (name) => {
+  it.each(['short-pauses', 'resets'])('fills the time of %s with short injections, one after the other', (name) => {
     fc.assert(
       fc.property(seeds, (seed) => {
         const steps = drawSchedule({ ...usual, durationMs: 4000, randomFaults: [name], seed });

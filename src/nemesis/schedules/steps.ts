@@ -51,7 +51,7 @@ export function takesNodeAway(kind: FaultStep['kind'], own: SystemFaults): boole
 }
 
 /**
- * The same fault on another target. Instant faults always strike all connections, and damaged disks
+ * The same fault on another target. Instant faults always affect all connections, and damaged disks
  * are chosen by the schedule.
  */
 export function aimedAt(step: FaultStep, target: Target, own: SystemFaults): FaultStep {

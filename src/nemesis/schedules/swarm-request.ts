@@ -15,7 +15,7 @@ export interface SwarmRequest {
   readonly safetyMs: Ms;
   readonly operationTimeoutMs: Ms;
   /**
-   * At most one random fault that strikes the network, and faults half as long: for plans that
+   * At most one random fault that affects the network, and faults half as long: for plans that
    * themselves disturb the order of messages.
    */
   readonly calmNetwork: boolean;

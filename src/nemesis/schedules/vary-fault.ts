@@ -22,7 +22,7 @@ function fitToTiming<T extends FaultSpec>(spec: T, { failoverMs }: Timing): T {
   return Object.fromEntries(scaled);
 }
 
-/** Half of the faults of messages strike only some types, but much harder. */
+/** Half of the faults of messages affect only some types, but much harder. */
 const typeChoices = [true, false];
 const typeCounts = [1, 1, 2, 3];
 const typeShares = [0.2, 0.5, 0.8];
@@ -32,7 +32,7 @@ const typeShares = [0.2, 0.5, 0.8];
  */
 export const typeLateness: readonly number[] = [0.5, 1, 2, 4];
 
-/** Half of the faults of messages strike only what one node sends, or what it gets. */
+/** Half of the faults of messages affect only what one node sends, or what it gets. */
 const oneSideChoices = [true, false];
 /**
  * How late everything on this side comes, as a multiple of the longest failover; 0: as drawn for

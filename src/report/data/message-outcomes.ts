@@ -24,7 +24,7 @@ export interface SentMessage {
   readonly to: NodeId;
   readonly type: string;
   readonly event: TraceEvent;
-  /** Only for a message to or from a service, which no fault strikes. */
+  /** Only for a message to or from a service, which no fault affects. */
   readonly arrivedMs?: number;
 }
 

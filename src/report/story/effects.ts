@@ -1,12 +1,12 @@
 /** The effect of a fault in words. Its fields are the proofs that `src/nemesis` records; zero and empty values prove nothing. */
-import { brokenLinksOf, isJsonObject, type Json, type JsonObject, momentOfStrike, takenForGood } from '../../core/index.ts';
+import { brokenLinksOf, isJsonObject, type Json, type JsonObject, momentOfInjection, takenForGood } from '../../core/index.ts';
 import { formatCount, formatMs, plural, readable, readableJson } from '../words/index.ts';
 import { list } from './story.ts';
 
 /** `killed n1; n1 started again`. Safe to display. */
 export function describeEffect(effect: Json | undefined, epochName: string): string {
   if (!isJsonObject(effect)) return '';
-  const moment = momentOfStrike(effect);
+  const moment = momentOfInjection(effect);
   const clauses = [
     ...(moment === undefined ? [] : [`began ${moment}`]),
     ...onLinks(effect),

@@ -15,8 +15,10 @@ export function describeTarget(target: readonly string[]): string {
   return twoSides(reach) ?? oneWay(reach) ?? `${links.length} links`;
 }
 
-/** What a fault struck, in short form. For links that it cut, this names both sides: the target of a partition may be only one of them. */
-export function describeStruck({ target, cut }: { readonly target: readonly string[]; readonly cut: readonly Link[] }): string {
+/**
+ * What a fault affected, in short form. For links that it cut, this names both sides: the target of a partition may be only one of them.
+ */
+export function describeAffected({ target, cut }: { readonly target: readonly string[]; readonly cut: readonly Link[] }): string {
   return describeTarget(cut.length === 0 ? target : cut.map(({ from, to }) => `${from} -> ${to}`));
 }
 

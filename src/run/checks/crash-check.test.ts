@@ -44,7 +44,7 @@ it('says which of several power cuts removed the bytes', () => {
   expect(checkCrashes([death(3)], cuts, [died(3, 3000)]).findings[0]?.message).toContain('(f2). f1: n1 lost 15 bytes of log');
 });
 
-it('says nothing about a disk that no fault has struck', () => {
+it('says nothing about a disk that no fault has affected', () => {
   const { findings } = checkCrashes([death(1)], [fault('f1', 'kill', 100)], [died(1, 3000)]);
   expect(findings.map(({ message }) => message)).toEqual(['Nothing in this run had stopped n1.']);
 });

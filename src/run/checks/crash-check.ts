@@ -18,7 +18,7 @@ import {
   isJsonObject,
   isReservedKind,
   type Ms,
-  momentOfStrike,
+  momentOfInjection,
   type NodeId,
   type Plan,
   parseLink,
@@ -67,10 +67,10 @@ export function checkCrashes(
       ...(logFile === undefined ? {} : { logFile }),
     };
     const description = describeFailedNode(failed);
-    const onDisk = described.has(description) ? [] : whatStruckDisk(node, faults, (died?.time ?? 0) / 1e6);
+    const onDisk = described.has(description) ? [] : whatAffectedDisk(node, faults, (died?.time ?? 0) / 1e6);
     described.add(description);
     const stopped = `${blamed(node, faults)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
-    const onLinks = plan === undefined ? [] : whatStruckLinks(plan, node, faults, (died?.time ?? 0) / 1e6);
+    const onLinks = plan === undefined ? [] : whatAffectedLinks(plan, node, faults, (died?.time ?? 0) / 1e6);
     const ofOutage = `It died of an uncaught error ${afterOutage}. An outage excuses only a deliberate exit, unless the service has \`restart: on-failure\`.`;
     return {
       rule: 'node-died',
@@ -110,7 +110,7 @@ function eventOf({ node, boot }: NodeDeath, history: History): HistoryEvent | un
   return history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
 }
 
-function whatStruckLinks(plan: Plan, node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
+function whatAffectedLinks(plan: Plan, node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
   const linkOf = ({ target }: FaultReport): string | undefined =>
     target.find((text) => Object.values(parseLink(text) ?? {}).includes(node));
   const earlier = faults.filter(({ state, beganAtMs = beforeMs }) => state === 'in-force' && beganAtMs < beforeMs);
@@ -123,7 +123,7 @@ function whatStruckLinks(plan: Plan, node: NodeId, faults: readonly FaultReport[
 }
 
 /** Sentences about the latest faults that changed the node's files before this time, and about what each power cut removed. */
-function whatStruckDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
+function whatAffectedDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
   const earlier = faults
     .filter(({ kind, target, state }) => faultKindOf(kind)?.mayLeaveBadFiles === true && target.includes(node) && state === 'in-force')
     .flatMap(({ beganAtMs, ...fault }) => (beganAtMs === undefined || beganAtMs > beforeMs ? [] : [{ ...fault, beganAtMs }]))
@@ -131,7 +131,8 @@ function whatStruckDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: 
     .slice(-FAULTS_NAMED_MAX);
   if (earlier.length === 0) return [];
   const named = earlier.map(
-    ({ kind, id, beganAtMs, effect }) => `${kind} at ${formatSeconds(beganAtMs)} (${[id, momentOfStrike(effect) ?? []].flat().join(', ')})`,
+    ({ kind, id, beganAtMs, effect }) =>
+      `${kind} at ${formatSeconds(beganAtMs)} (${[id, momentOfInjection(effect) ?? []].flat().join(', ')})`,
   );
   const cuts = earlier.filter(({ kind }) => kind === 'power-cut');
   const removed = cuts.flatMap(({ id, effect }) =>

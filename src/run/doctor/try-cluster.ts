@@ -187,7 +187,7 @@ async function agree(trial: Trial, before: ReadonlyMap<NodeId, Json> | string): 
   trial.report({ what: 'all nodes have the same data', works, ...defined({ advice }) });
 }
 
-/** Clock faults are rarely needed, so it is no failure if they do not strike the nodes. */
+/** Clock faults are rarely needed, so it is no failure if they do not affect the nodes. */
 export async function changeClock(trial: Trial, written: Written | undefined): Promise<void> {
   const [node = ''] = trial.nodes;
   let isDecided = false;

@@ -82,13 +82,13 @@ export async function tryFaults(
     const { kind } = drawn;
     const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.catalog.faults) ?? {};
     if (needsSeparateDisk === true && !separateDisks && notesDurable(system)) continue;
-    const struck = [trial.serving, ...nodes].find((node) => !needsData(kind) || servicePlanOf(plan.system, node)?.isDiskless !== true);
-    const target = isReservedKind(kind) ? { target: [struck] } : {};
+    const affected = [trial.serving, ...nodes].find((node) => !needsData(kind) || servicePlanOf(plan.system, node)?.isDiskless !== true);
+    const target = isReservedKind(kind) ? { target: [affected] } : {};
     const step = { ...drawn, ...target, id: name, when: { atMs: 0 }, forMs: isInstant === true ? 0 : FAULT_MS } as FaultStep;
     const unmet =
-      struck === undefined ? 'No service has a volume. Name the folders with its data in `data`.' : unmetNeed(step, support)?.why;
+      affected === undefined ? 'No service has a volume. Name the folders with its data in `data`.' : unmetNeed(step, support)?.why;
     const why = support.tolerates(kind) ? unmet : `${system.name} does not promise to survive it`;
-    const result = why === undefined ? await trial.strike(step) : { what: `${kind} is left out`, works: true, advice: why };
+    const result = why === undefined ? await trial.inject(step) : { what: `${kind} is left out`, works: true, advice: why };
     // A fault cannot be judged without clients.
     if (expansion.clientProgram.failure !== undefined) break;
     report(result);
@@ -150,7 +150,7 @@ class FaultTrial {
     });
   }
 
-  async strike(step: FaultStep): Promise<TriedStep> {
+  async inject(step: FaultStep): Promise<TriedStep> {
     const { kind } = step;
     let fault: FaultReport;
     this.#failedStart = undefined;

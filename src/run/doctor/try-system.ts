@@ -58,7 +58,8 @@ const stepShape: ShapeOf<TriedStep> = { what: 'data', works: 'own', advice: 'dat
 
 /**
  * Tries a system on real processes, one step after the other: its nodes start, answer a client, reach each other through their links, agree,
- * come back after a kill, and are struck by each fault. `tried` gets each step at once. Returns whether all of them work; after a failure that the others depend on, it stops.
+ * come back after a kill, and are affected by each fault. `tried` gets each step at once. Returns whether all of them work; after a failure
+ * that the others depend on, it stops.
  * `logFolder`: where the nodes' logs are kept afterwards, in place of those of an earlier trial.
  */
 export async function trySystem(expansion: Expansion, tried: (step: TriedStep) => void, logFolder?: string): Promise<boolean> {

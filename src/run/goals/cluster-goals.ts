@@ -42,7 +42,10 @@ export function undeclaredPortGoal(plan: Plan, { from, to, port }: PortLink): Go
   return goal(text, false);
 }
 
-/** For a run whose faults strike the links of a client program. Attached nodes, and those with fixed ports, may announce addresses without a proxy. */
+/**
+ * For a run whose faults affect the links of a client program. Attached nodes, and those with fixed ports, may announce addresses without a
+ * proxy.
+ */
 export function discoveryGoals(system: ResolvedSystem): Goal[] {
   const hasFixedPorts = servicesWithClients(system).some(({ nodes }) => nodes.ports !== undefined);
   if (!hasFixedPorts && system.attachment === undefined) return [];
@@ -72,7 +75,7 @@ export function processGoals(cluster: LocalCluster, bypass: Link | undefined): G
     lack: `${bypass?.from} has dialled ${bypass?.to} directly, so network faults miss that connection. ${addresses}`,
     advice: addresses,
   };
-  const ofFolders = [...cluster.unstruckFolders()].map(([node, folders]) => ({
+  const ofFolders = [...cluster.unaffectedFolders()].map(([node, folders]) => ({
     what: `a power cut affects all that ${node} writes`,
     test: `power cuts of what ${node} wrote to ${folders.join(', ')}`,
     lack: 'it is not on its disk',

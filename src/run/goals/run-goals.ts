@@ -51,14 +51,14 @@ export function runGoals(
 
 /** The faults of the load, without the idle ones that were drawn on the chance of an effect, unless no fault had one. */
 function countedFaults({ faults: steps, faultsDrawn, aims }: Plan, faults: readonly FaultReport[]): FaultReport[] {
-  // A drawn fault may strike a type of message that is never sent meanwhile, or a disk that is damaged already. Maintenance may fail under
+  // A drawn fault may affect a type of message that is never sent meanwhile, or a disk that is damaged already. Maintenance may fail under
   // the fault beside it. A fault that the run has added is repeated until its own goal is met.
   const mayMiss = (step: FaultStep): boolean =>
     'match' in step || faultKindOf(step.kind)?.damagesDisk === true || isAddedTask(step) || aims?.added.includes(step.id) === true;
   const mayBeIdle = new Set(faultsDrawn === true ? steps.filter(mayMiss).map(({ id }) => id) : []);
   const ofLoad = faults.filter(({ ofCore }) => ofCore !== true);
-  const isStruck = ofLoad.some(({ state }) => state !== 'idle');
-  return isStruck ? ofLoad.filter(({ id, state }) => state !== 'idle' || !mayBeIdle.has(id)) : ofLoad;
+  const hasEffect = ofLoad.some(({ state }) => state !== 'idle');
+  return hasEffect ? ofLoad.filter(({ id, state }) => state !== 'idle' || !mayBeIdle.has(id)) : ofLoad;
 }
 
 function inForceGoals(faults: readonly FaultReport[]): Goal[] {

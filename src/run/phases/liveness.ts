@@ -393,11 +393,11 @@ export class LateStarts {
 
 /** Why a node was down: the last fault that stopped it before this start, or its own end. */
 function whyStarted({ node, fromMs }: LateStart, faults: readonly FaultReport[], died: ReadonlySet<NodeId>): string {
-  const struck = faults
+  const stoppedBy = faults
     .filter(({ kind, target, state }) => stateUnder(kind) === 'down' && state !== 'missing' && target.includes(node))
     .filter(({ beganAtMs = Number.POSITIVE_INFINITY }) => beganAtMs <= fromMs)
     .sort((a, b) => (a.beganAtMs ?? 0) - (b.beganAtMs ?? 0));
-  const last = struck.at(-1);
+  const last = stoppedBy.at(-1);
   if (died.has(node) || last?.beganAtMs === undefined) return died.has(node) ? 'had ended by itself' : 'had ended';
   return `${faultKindOf(last.kind)?.befell?.one ?? 'was stopped'} at ${formatDuration(last.beganAtMs)} (fault ${last.id})`;
 }

@@ -269,7 +269,7 @@ export class NodeWatch {
     );
     askNodes(cluster, system, [...boots.keys()], (bodies) => {
       if (this.#isOver) return;
-      // A driver has its own errors for a node that a fault has struck. These classes are those of mistakes in code.
+      // A driver has its own errors for a node that a fault has affected. These classes are those of mistakes in code.
       const exception = describeException(bodies);
       if (/ threw (?:Type|Reference|Range)Error/.test(exception ?? '')) this.#evidence.statusException ??= exception;
       for (const [node, body] of bodies) {

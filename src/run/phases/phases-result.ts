@@ -6,7 +6,7 @@ import {
   type Goal,
   isTolerated,
   type LoadEnd,
-  momentOfStrike,
+  momentOfInjection,
   type Plan,
   type ResolvedSystem,
   type ScenarioResult,
@@ -53,7 +53,7 @@ export function markedIfOutside(faults: readonly FaultReport[], plan: Plan, syst
 
 /** `lagCount`: how often the harness was late, if the system does not promise to survive a pause. */
 export function remarksOnFaults(faults: readonly FaultReport[], { name }: ResolvedSystem, lagCount: number): string[] {
-  const remarks = strikeRemarks(faults);
+  const remarks = injectionRemarks(faults);
   const outside = faults.filter(({ isOutside }) => isOutside === true).map(({ id, kind }) => `${id} (${kind})`);
   if (outside.length > 0) remarks.push(`${name} does not promise to survive ${outside.join(', ')}: what goes wrong then is no violation`);
   if (lagCount > 0) {
@@ -64,15 +64,15 @@ export function remarksOnFaults(faults: readonly FaultReport[], { name }: Resolv
 }
 
 /** The remarks name the moments of at most this many faults. The table of faults has all. */
-const STRIKES_NAMED_MAX = 5;
+const INJECTIONS_NAMED_MAX = 5;
 
-/** Names the file operations and lines of logs at which faults struck. */
-function strikeRemarks(faults: readonly FaultReport[]): string[] {
+/** Names the file operations and lines of logs at which faults were injected. */
+function injectionRemarks(faults: readonly FaultReport[]): string[] {
   const all = faults.flatMap(({ id, kind, state, effect }) => {
-    const moment = state === 'in-force' ? momentOfStrike(effect) : undefined;
+    const moment = state === 'in-force' ? momentOfInjection(effect) : undefined;
     return moment === undefined ? [] : [`${id} (${kind}) came ${moment}`];
   });
-  return all.length <= STRIKES_NAMED_MAX
+  return all.length <= INJECTIONS_NAMED_MAX
     ? all
-    : [...all.slice(0, STRIKES_NAMED_MAX), `the report has ${all.length - STRIKES_NAMED_MAX} more`];
+    : [...all.slice(0, INJECTIONS_NAMED_MAX), `the report has ${all.length - INJECTIONS_NAMED_MAX} more`];
 }

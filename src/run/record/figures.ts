@@ -150,10 +150,10 @@ function measureService(run: MeasuredRun, load: Load): Pick<RunFigures, 'recover
     return { scenario, ...defined({ place }), downtimeMs, recoveryMs, ...(cutShort.length > 0 && { cutShort }) };
   };
   const played = scenarios.filter(({ spans }) => spans.length > 0);
-  const striking = faults.filter((fault) => hadEffect(fault) && !background.has(fault.id));
+  const foregroundFaults = faults.filter((fault) => hadEffect(fault) && !background.has(fault.id));
   return {
     recovery,
-    downtime: downtimeOf(outages, { excuses, scenarios: played, faults: striking }) ?? null,
+    downtime: downtimeOf(outages, { excuses, scenarios: played, faults: foregroundFaults }) ?? null,
     ...(played.length > 0 && { scenarios: played.map(ofScenario) }),
     ...defined({ unsentCount: service.unsentCount }),
   };
@@ -175,7 +175,7 @@ interface Load {
   /** The periods during which at least one fault was at work. */
   readonly stretches: readonly Span[];
   /** The same without background latency. */
-  readonly strikes: readonly Span[];
+  readonly foregroundStretches: readonly Span[];
   readonly writesAtMs: readonly Ms[];
   readonly lags: readonly Span[];
 }
@@ -188,7 +188,7 @@ function readLoad(run: MeasuredRun): Load {
   const writesAtMs: Ms[] = [];
   const lags: Span[] = [];
   const stretches = openSpans();
-  const strikes = openSpans();
+  const foregroundStretches = openSpans();
   let beganMs: Ms | undefined;
   let endedMs: Ms | undefined;
   let nowMs = 0;
@@ -208,13 +208,13 @@ function readLoad(run: MeasuredRun): Load {
     span: { fromMs: beganMs ?? 0, toMs: endedMs ?? nowMs },
     operations,
     stretches: stretches.finish(nowMs),
-    strikes: strikes.finish(nowMs),
+    foregroundStretches: foregroundStretches.finish(nowMs),
     writesAtMs,
     lags: withoutOverlaps(lags),
   };
 
   function fault(name: string, id: string): void {
-    for (const spans of background?.has(id) === true ? [stretches] : [stretches, strikes]) {
+    for (const spans of background?.has(id) === true ? [stretches] : [stretches, foregroundStretches]) {
       if (name === 'fault-begin') spans.begin(id, nowMs);
       if (name === 'fault-end') spans.end(id, nowMs);
     }
@@ -257,11 +257,11 @@ interface Recovery {
 }
 
 /** A wait for a known hang or crash to be repaired is no recovery. */
-function findRecoveries({ span, strikes, writesAtMs, lags }: Load, known: readonly Span[]): Recovery[] {
+function findRecoveries({ span, foregroundStretches, writesAtMs, lags }: Load, known: readonly Span[]): Recovery[] {
   const ofKnown = withoutOverlaps(known);
-  return strikes.flatMap(({ toMs: fromMs }, i): Recovery[] => {
+  return foregroundStretches.flatMap(({ toMs: fromMs }, i): Recovery[] => {
     if (fromMs >= span.toMs) return [];
-    const untilMs = Math.min(strikes[i + 1]?.fromMs ?? span.toMs, span.toMs);
+    const untilMs = Math.min(foregroundStretches[i + 1]?.fromMs ?? span.toMs, span.toMs);
     const writeMs = firstAtOrAfter(writesAtMs, fromMs);
     const toMs = writeMs === undefined || writeMs > untilMs ? untilMs : writeMs;
     const lagMs = timeWithin({ fromMs, toMs }, lags);

@@ -158,8 +158,8 @@ function outageGoal({ kind, services, boundMs, isIdle }: Outage, { test, event, 
     const isAtPlace = services.some(({ nodes }) => nodes.some((node) => report.target.includes(node)));
     if (!isAtPlace || lengthOf(report) < leastMs - TIMER_SLACK_MS) return false;
     // An idle caller may send nothing for the partition to hold back.
-    const hasStruck = report.state === 'in-force' || (isIdle && report.state === 'idle');
-    return hasStruck && isIdle === pauses.some((pause) => isActiveAt(report.beganAtMs, pause.report));
+    const hadEffect = report.state === 'in-force' || (isIdle && report.state === 'idle');
+    return hadEffect && isIdle === pauses.some((pause) => isActiveAt(report.beganAtMs, pause.report));
   });
   return { ...text, evidence: proof && `${proof.label}, for ${formatDuration(lengthOf(proof.report))}` };
 }

@@ -41,8 +41,8 @@ describe.skipIf(!isInstalled())('PostgreSQL', () => {
     const result = await run('--time-limit', '20s', '--seed', '9');
     expect(result?.outcome, result?.explanation).toBe('pass');
     expect(result?.systemVersion).toMatch(/^postgres \(PostgreSQL\) \d+/);
-    const struck = new Set(result?.faults.flatMap(({ kind, state }) => (state === 'in-force' ? [kind] : [])));
-    expect([...struck]).toEqual(expect.arrayContaining(['kill', 'pause', 'failover', ...(canCutPower ? ['power-cut'] : [])]));
+    const activeKinds = new Set(result?.faults.flatMap(({ kind, state }) => (state === 'in-force' ? [kind] : [])));
+    expect([...activeKinds]).toEqual(expect.arrayContaining(['kill', 'pause', 'failover', ...(canCutPower ? ['power-cut'] : [])]));
   });
 
   it('passes if a standby has missed WAL that is older than the copy which becomes the primary', async () => {

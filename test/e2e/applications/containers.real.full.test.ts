@@ -138,7 +138,7 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
   it.each([
     ['bare', 'it has no volume of its own, but wrote to /srv.'],
     ['store', 'it wrote no data to /data, but wrote to /srv'],
-  ])('is not struck by a power cut if its data is elsewhere (%s)', async (tag, why) => {
+  ])('is not affected by a power cut if its data is elsewhere (%s)', async (tag, why) => {
     const [run] = await project.run(
       cuts(
         system(`image: oci:images:${tag}, cwd: /srv, command: [sh, -c, 'echo up > /data/box.log; sleep 99']`, notes('box', '/srv'))[1] ??

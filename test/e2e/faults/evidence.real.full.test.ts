@@ -1,4 +1,4 @@
-/** What the effects of faults observe beyond the strike itself: data on the disk that lost power, and the program after an upgrade. */
+/** What the effects of faults observe beyond the injection itself: data on the disk that lost power, and the program after an upgrade. */
 import { rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';

@@ -37,7 +37,7 @@ it('two modules of one suite define different faults named flush, and their runs
   expect(code, stdout + stderr).toBe(0);
   const dirs = (JSON.parse(stdout) as { runs: RunSummary[] }).runs.map(({ dir = '' }) => dir);
   const [snapshots, lies] = dirs.map((dir) => JSON.parse(readFileSync(resolve(folder.path, dir, 'plan.json'), 'utf8')) as Plan);
-  // A snapshot is over at once and strikes any node; a lie lasts, and strikes a node that may lie.
+  // A snapshot is over at once and affects any node; a lie lasts, and affects a node that may lie.
   expect(snapshots?.faults[0]).toMatchObject({ kind: 'flush', target: expect.any(String) });
   expect(lies?.faults[0]).toMatchObject({ kind: 'flush', target: [expect.any(String)] });
   expect(snapshots?.faults[0]?.forMs).toBeLessThan(lies?.faults[0]?.forMs ?? 0);

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { reportMissing } from '../../../nodes/test-programs.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { type FaultReport, momentOfStrike, orUndefined } from '../../../src/core/index.ts';
+import { type FaultReport, momentOfInjection, orUndefined } from '../../../src/core/index.ts';
 import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -42,7 +42,7 @@ async function play(world: string, settings: object, enough: number | RegExp) {
   const { faults, outcome }: { faults: FaultReport[]; outcome: string } = JSON.parse(read('verdict.json'));
   expect(outcome, stdout + stderr).not.toMatch(/broken|violation/);
   const boots = [...read('logs/n1.log').matchAll(/^found (.*)/gm)].map(([, found = '']) => JSON.parse(found));
-  return { stdout, faults, boots, moments: faults.map(({ state, effect }) => `${state} ${momentOfStrike(effect)}`) };
+  return { stdout, faults, boots, moments: faults.map(({ state, effect }) => `${state} ${momentOfInjection(effect)}`) };
 }
 
 describe.skipIf(missing !== undefined)('a file trigger', () => {
@@ -76,7 +76,7 @@ describe.skipIf(missing !== undefined)('a file trigger', () => {
       { kind: 'kill', target: 'n2', on: onN1('create', 'new.4'), until: onN1('rename', 'meta.5') },
       { kind: 'kill', target: 'minority', on: onN1('any', 'meta.6') },
       { kind: 'restart', target: 'trigger', on: onN1('rename', 'meta.8'), for: '10ms' },
-      // A node that starts cannot be struck, so its operations do not count.
+      // No fault can affect a node that starts, so its operations do not count.
       { kind: 'kill', target: 'trigger', on: onFile('any', 'started') },
     ];
     const { boots, moments } = await play('namespaces', { nodes: 2, nemesis: { schedule } }, 4);
@@ -103,7 +103,7 @@ it('refuses a file trigger without FUSE disks', async () => {
   expect([code, stderr]).toEqual([254, expect.stringMatching(/a file trigger needs FUSE disks: .*--world namespaces/s)]);
 });
 
-it('strikes the node that has logged a line', async () => {
+it('affects the node that has logged a line', async () => {
   const on = { event: 'log', match: { line: '3 begins', node: 'n2' }, occurrence: 2 };
   const { faults, moments } = await play(
     'local',

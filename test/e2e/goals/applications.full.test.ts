@@ -43,7 +43,7 @@ describe('the default run of an application', () => {
     expect(verdict.results['liveness']?.reason).toMatch(/api-1 carried out only \d+ of \d+ actions order/);
   });
 
-  it('loses enough replies to strike a write that comes after 25 reads', async () => {
+  it('loses enough replies to affect a write that comes after 25 reads', async () => {
     const { verdict, goal } = await systems.simulate(systems.shop({ BUG: 'chatty' }), '--nemesis', 'reset');
     expect(verdict.results['invariants']?.findings.map(({ rule }) => rule)).toEqual(['effect-repeated']);
     // Half of the calls are of `look`, which has no round trip.
@@ -83,7 +83,7 @@ describe('the default run of an application', () => {
     expect(stdout).toMatch(/not tested .*worker > api/);
   });
 
-  it('strikes each request of a worker that runs on a timer', async () => {
+  it('affects each request of a worker that runs on a timer', async () => {
     const correct = await systems.simulate(systems.shop({ TIMER_MS: '5000' }), '--rate', '10');
     expect(correct.code, correct.stdout).toBe(0);
     expect(correct.stdout).toContain(leftToOtherSeeds);

@@ -144,9 +144,9 @@ it.each(['slow-catch-up', 'each-node', 'disk-with-data'])('%s aims only at nodes
   const { verdict, plan } = await simulate('--system', raftWith('three-of-five', observe), '--scenario', scenario, ...options);
   // Unlike in a real store, n4 and n5 can lead here.
   const drawn = verdict.faults.filter(({ id }) => Object(plan.faults.find((step) => step.id === id)).target !== 'leader');
-  const struck = drawn.filter(({ kind }) => kind === 'partition' || kind === 'power-cut').flatMap(({ target }) => target);
-  expect(struck.length).toBeGreaterThan(5);
-  expect(struck.filter((node) => ['n4', 'n5'].includes(node))).toEqual([]);
+  const affected = drawn.filter(({ kind }) => kind === 'partition' || kind === 'power-cut').flatMap(({ target }) => target);
+  expect(affected.length).toBeGreaterThan(5);
+  expect(affected.filter((node) => ['n4', 'n5'].includes(node))).toEqual([]);
 });
 
 it('a suite that names its faults keeps its scenarios, and says so', async () => {

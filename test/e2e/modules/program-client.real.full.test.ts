@@ -95,7 +95,7 @@ it('the program of a service is ready before the load', async () => {
 });
 
 it.skipIf(canUseNamespaces() !== true)(
-  'faults strike its links to a node with fixed ports, and a pass says what escapes them',
+  'faults affect its links to a node with fixed ports, and a pass says what escapes them',
   async () => {
     const server = {
       atStart:

@@ -13,7 +13,7 @@ import {
   type LinkDecision,
   type LinkTable,
   ruleApplies,
-  type Strike,
+  type ResetEffect,
   stream,
   UNDESCRIBED,
 } from '../../../network/index.ts';
@@ -75,9 +75,9 @@ export class Network {
     this.#latencies = new Latencies(world.seed, world.plan.network, nodes);
     this.#splitShare = drawItem(splitShares, world.seed, 'split share');
     table.onChange((begun) => this.#linksChanged(begun));
-    table.onReset(({ from, to }, strike) => {
+    table.onReset(({ from, to }, effect) => {
       const ends = [...this.ends].filter(({ link }) => link?.from === from && link.to === to);
-      for (const end of ends) end.breakOff(strike);
+      for (const end of ends) end.breakOff(effect);
       return ends.length;
     });
   }
@@ -279,7 +279,7 @@ export class StreamEnd {
     // A kernel takes bytes for a closed socket, whose kernel answers them with a reset.
     const isGone = this.#isSevered || (this.#isCutOff && this.hasEnded && this.#outgoing.length === 0);
     if (isGone) this.#network.world.loop.after(aheadUs + DIRECT_US, () => this.#reset());
-    else if (!this.#isCutOff) this.#sendUnlessStruck(taken, aheadUs);
+    else if (!this.#isCutOff) this.#sendUnlessReset(taken, aheadUs);
     return taken.length;
   }
 
@@ -313,12 +313,12 @@ export class StreamEnd {
   }
 
   /** A fault resets or ends both ends. Bytes on their way are lost. */
-  breakOff(strike: Strike): void {
+  breakOff(effect: ResetEffect): void {
     const { conversation, isDialler } = this.options;
-    conversation?.noteBroken(strike, (isDialler ? this : this.peer).#isClosed);
+    conversation?.noteBroken(effect, (isDialler ? this : this.peer).#isClosed);
     for (const end of [this, this.peer]) {
       this.#network.ends.delete(end);
-      if (strike.isOrderly) end.#sever();
+      if (effect.isOrderly) end.#sever();
       else end.#reset();
     }
   }
@@ -331,26 +331,26 @@ export class StreamEnd {
     this.changed();
   }
 
-  #sendUnlessStruck(bytes: Buffer, aheadUs: number): void {
+  #sendUnlessReset(bytes: Buffer, aheadUs: number): void {
     const { conversation, isDialler, splitter } = this.options;
-    const strike = isDialler ? conversation?.diallerSends() : conversation?.targetSends();
-    if (strike === undefined) splitter.push(bytes, (message) => this.#send(message.bytes, message.isComplete, aheadUs));
-    else if (strike.keeps === undefined) this.breakOff(strike);
-    else this.#breakOffAfter(keptPart(bytes, strike.keeps), strike, aheadUs);
+    const effect = isDialler ? conversation?.diallerSends() : conversation?.targetSends();
+    if (effect === undefined) splitter.push(bytes, (message) => this.#send(message.bytes, message.isComplete, aheadUs));
+    else if (effect.keeps === undefined) this.breakOff(effect);
+    else this.#breakOffAfter(keptPart(bytes, effect.keeps), effect, aheadUs);
   }
 
   /** This end breaks at once, and the other one when the part has arrived. */
-  #breakOffAfter(part: Buffer, strike: Strike, aheadUs: number): void {
+  #breakOffAfter(part: Buffer, effect: ResetEffect, aheadUs: number): void {
     const { conversation, splitter } = this.options;
-    conversation?.noteBroken(strike, this.peer.#isClosed);
+    conversation?.noteBroken(effect, this.peer.#isClosed);
     splitter.push(part, (message) => this.#send(message.bytes, message.isComplete, aheadUs));
     splitter.end((message) => this.#send(message.bytes, message.isComplete, aheadUs));
     const dueUs = (this.#outgoing.at(-1)?.dueUs ?? this.#arrivalUs(aheadUs)) + FRAGMENT_GAP_MS * 1000;
-    this.#queue({ content: strike.isOrderly ? 'end' : 'reset', dueUs });
+    this.#queue({ content: effect.isOrderly ? 'end' : 'reset', dueUs });
     this.peer.#outgoing = [];
     this.peer.#isCutOff = true;
     this.#isCutOff = true;
-    if (strike.isOrderly) this.hasEnded = true;
+    if (effect.isOrderly) this.hasEnded = true;
     else this.error ??= 'ECONNRESET';
     for (const end of [this, this.peer]) this.#network.ends.delete(end);
     this.changed();

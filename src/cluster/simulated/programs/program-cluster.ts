@@ -35,7 +35,7 @@ import { createSimulatedRouter } from './stdio-nodes.ts';
 
 /** A kill or a power cut waits at most this long for a point between two system calls of its victim. */
 const AMBUSH_US = 100_000;
-/** It strikes at one of the next so many points. */
+/** The fault is injected at one of the next so many points. */
 const AMBUSH_CALLS_MAX = 4;
 const UP_POLL_MS = 10;
 
@@ -66,7 +66,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
   readonly #router: StdioRouter | undefined;
   readonly #clientAliases = new Map<string, number>();
   readonly #setUpNodes = new Set<NodeId>();
-  #strikeCount = 0;
+  #killCount = 0;
 
   constructor(options: ProgramClusterOptions) {
     const { plan, system, module, onEvent } = options;
@@ -103,9 +103,9 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     const router = this.#router;
     return {
       ...this.sharedCalls({
-        kill: (node, done) => this.#strike([node], done, () => done()),
+        kill: (node, done) => this.#killTogether([node], done, () => done()),
         powerCut: (victims, done) =>
-          this.#strike(victims, done, () =>
+          this.#killTogether(victims, done, () =>
             done(undefined, Object.fromEntries(victims.map((node) => [node, this.at(node).disk.cutPower()]))),
           ),
       }),
@@ -239,18 +239,18 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
   }
 
   /** Kills the nodes at one instant. The seed may move it to a point between two system calls of one of them. */
-  #strike(victims: readonly NodeId[], failed: (error: Error) => void, struck: () => void): void {
+  #killTogether(victims: readonly NodeId[], failed: (error: Error) => void, killed: () => void): void {
     const { loop, seed } = this.#world;
     this.onRunning(victims, failed, () => {
-      this.#strikeCount += 1;
+      this.#killCount += 1;
       const processes = victims.flatMap((node) => this.at(node).process ?? []);
-      let callsLeft = drawInteger(1 - AMBUSH_CALLS_MAX / 2, AMBUSH_CALLS_MAX, seed, 'strike', this.#strikeCount);
+      let callsLeft = drawInteger(1 - AMBUSH_CALLS_MAX / 2, AMBUSH_CALLS_MAX, seed, 'strike', this.#killCount);
       let isOver = false;
       const kill = (): void => {
         if (isOver) return;
         isOver = true;
         for (const process of processes) if (this.at(process.node).process === process) this.at(process.node).kill();
-        struck();
+        killed();
       };
       if (callsLeft <= 0 || victims.some((node) => this.at(node).state !== 'up')) return kill();
       loop.after(AMBUSH_US, kill);

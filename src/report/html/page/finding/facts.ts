@@ -3,7 +3,7 @@ import { describeState } from '../../../../findings/index.ts';
 import type { Explanation, Scene } from '../../../story/explanation.ts';
 import { epochText, isCompleteAt, type OperationRows, type Run, stateAt } from '../../../story/run.ts';
 import { ageText, describeCall, leadersAt } from '../../../story/story.ts';
-import { brief, describeStruck, formatSeconds, plural, readable } from '../../../words/index.ts';
+import { brief, describeAffected, formatSeconds, plural, readable } from '../../../words/index.ts';
 
 const TEXT_CHARS_MAX = 70;
 const STATES_SHOWN_MAX = 4;
@@ -70,7 +70,7 @@ function faultFacts(run: Run, atMs: number): string[] {
   const active = faults.filter(({ span }) => span !== undefined && span.fromMs <= atMs && atMs <= span.toMs);
   if (active.length > 0) {
     const list = active.map(
-      (fault) => `${readable(fault.name)} (${readable(describeStruck(fault))}, since ${formatSeconds(fault.span?.fromMs ?? 0)})`,
+      (fault) => `${readable(fault.name)} (${readable(describeAffected(fault))}, since ${formatSeconds(fault.span?.fromMs ?? 0)})`,
     );
     return [`Faults active at that moment: ${list.join('; ')}.`];
   }
@@ -78,7 +78,7 @@ function faultFacts(run: Run, atMs: number): string[] {
   const last = past.sort((a, b) => (a.span?.toMs ?? 0) - (b.span?.toMs ?? 0)).at(-1);
   if (last?.span === undefined) return [];
   return [
-    `No fault was active at that moment; the last one, ${readable(last.name)} (${readable(describeStruck(last))}), had ended at ${formatSeconds(last.span.toMs)}.`,
+    `No fault was active at that moment; the last one, ${readable(last.name)} (${readable(describeAffected(last))}), had ended at ${formatSeconds(last.span.toMs)}.`,
   ];
 }
 

@@ -4,7 +4,7 @@ import { type FaultInterval, NEAR_MS } from '../../../data/index.ts';
 import { describeEffect } from '../../../story/effects.ts';
 import { type FaultSelection, groupFaults, hasManyFaults, notableFaults, originFinder } from '../../../story/fault-groups.ts';
 import { hasRoles, type Run } from '../../../story/run.ts';
-import { describeStruck, formatCount, formatMs, formatSeconds, nameFaultState, plural, readable, spaced } from '../../../words/index.ts';
+import { describeAffected, formatCount, formatMs, formatSeconds, nameFaultState, plural, readable, spaced } from '../../../words/index.ts';
 import { centerOn, type View } from '../timeline/layout.ts';
 import { FaultSummaryTable } from './fault-summary.tsx';
 import { describeKeyCount, type FaultFigures, faultFigures, limitsReached, messagesAffected, ruleFigures } from './figures.ts';
@@ -159,7 +159,7 @@ function Row({ fault, origin, epochName, figures, jump }: RowProps): VNode {
         {readable(fault.label)} <span class="dim">{readable(fault.id)}</span>
         {origin === undefined ? null : <div class="reason">{readable(origin)}</div>}
       </td>
-      <td title={readable(fault.target.join(', '))}>{readable(describeStruck(fault))}</td>
+      <td title={readable(fault.target.join(', '))}>{readable(describeAffected(fault))}</td>
       <td>
         {span === undefined ? (
           'never'

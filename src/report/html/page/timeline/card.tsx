@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { absent } from '../../../data/index.ts';
 import { describeAttempts, epochText, type Run } from '../../../story/run.ts';
 import { faultClause, faultsDuring, leadersAt } from '../../../story/story.ts';
-import { brief, describeStruck, formatMs, formatSeconds, nameFaultState, nameScenarioState, readable } from '../../../words/index.ts';
+import { brief, describeAffected, formatMs, formatSeconds, nameFaultState, nameScenarioState, readable } from '../../../words/index.ts';
 import { Prose } from '../parts/prose.tsx';
 import { Facts } from '../parts/tree.tsx';
 import { messageEnds, outcomeSentence, sentMs } from './draw-messages.ts';
@@ -90,7 +90,7 @@ function Fault({ run, fault }: { readonly run: Run; readonly fault: number }): V
       <b>{readable(found.label)}</b>
       <Facts
         rows={[
-          ['target', readable(describeStruck(found))],
+          ['target', readable(describeAffected(found))],
           [
             'from',
             span === undefined

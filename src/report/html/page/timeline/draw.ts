@@ -1,6 +1,6 @@
 import type { Run } from '../../../story/run.ts';
 import { linesOf, storyOf } from '../../../story/story.ts';
-import { describeStruck, formatSeconds, namePhase, readable } from '../../../words/index.ts';
+import { describeAffected, formatSeconds, namePhase, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
 import { harmOf, timeOfFinding } from '../finding/focus.ts';
 import { kindsOf, labelOfFinding } from '../finding/kinds.ts';
@@ -165,7 +165,7 @@ function drawLabel(stage: Stage, fault: number, bar: { readonly x: number; reado
   const found = run.data.faults[fault];
   const room = nextInLane(stage, fault) - bar.x - bar.width - 10;
   if (found === undefined || Math.max(room, bar.width) < LABEL_WIDTH_MIN) return;
-  const text = `${readable(found.name)}  ${readable(describeStruck(found))}`;
+  const text = `${readable(found.name)}  ${readable(describeAffected(found))}`;
   context.font = smallFont;
   const needed = context.measureText(text).width;
   if (needed + 8 <= bar.width) labelWithin(stage, text, bar.x + 5, y, needed + 1, theme.ink);
