@@ -46,7 +46,7 @@ function describeSeeds(measured) {
   const { runs } = measured;
   const mean = (count) => (runs.reduce((sum, run) => sum + count(run), 0) / runs.length).toFixed(1);
   const faults = mean((run) => run.faults.filter(({ state }) => state === 'in-force').length);
-  return `${rateOf(measured).toFixed(1)} seeds per CPU s, each with ${mean(({ ops }) => ops.ok)} operations and ${faults} faults in force`;
+  return `${rateOf(measured).toFixed(1)} seeds per CPU s, each with ${mean(({ ops }) => ops.ok)} operations and ${faults} active faults`;
 }
 
 async function measure(build, folder, args) {

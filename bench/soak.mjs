@@ -80,8 +80,8 @@ function line(name, { outcome, runs, error }, seconds) {
   if (run === undefined) return `${outcome.padEnd(13)} ${name}: ${error?.message ?? 'no run has finished'}`;
   const { ok, fail, info } = run.ops;
   const states = run.faults.map(({ state }) => state);
-  const inForce = states.filter((state) => state === 'in-force').length;
-  const figures = `seed ${String(run.seed).padStart(7)}  ${String(ok).padStart(6)} ok ${fail} fail ${info} info  ${inForce}/${states.length} faults  ${seconds.toFixed(0)} s`;
+  const activeCount = states.filter((state) => state === 'in-force').length;
+  const figures = `seed ${String(run.seed).padStart(7)}  ${String(ok).padStart(6)} ok ${fail} fail ${info} info  ${activeCount}/${states.length} faults  ${seconds.toFixed(0)} s`;
   if (outcome === 'pass') return `${outcome.padEnd(13)} ${name.padEnd(25)} ${figures}`;
   const why = Object.entries(run.checkers).filter(([, { verdict }]) => verdict !== 'valid');
   const reasons = why.map(([checker, { verdict, reason }]) => `    ${checker} ${verdict}: ${reason ?? ''}`);

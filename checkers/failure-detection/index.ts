@@ -269,7 +269,7 @@ class FailureDetectionSession implements TraceReader {
     return [{ ...findingOf('suspicion-stays', title, [begin, answer]), message }];
   }
 
-  /** Was a fault in force shortly before? */
+  /** Was a fault active shortly before? */
   #wasDisturbed(atMs: Ms, withinMs: Ms): boolean {
     return [...this.#faults.values()].some(({ fromMs, toMs }) => fromMs <= atMs && toMs > atMs - withinMs);
   }

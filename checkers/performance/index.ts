@@ -48,7 +48,7 @@ const readKinds = new Set(['get', 'read']);
 interface Open {
   readonly f: string;
   readonly atMs: number;
-  /** The faults that were in force when the operation was invoked; it is counted for each of them. */
+  /** The faults that were active when the operation was invoked; it is counted for each of them. */
   readonly windows: readonly string[];
 }
 
@@ -105,7 +105,7 @@ class PerformanceSession implements CheckerSession {
   }
 
   #invoked({ process, f }: ClientEvent, atMs: number): void {
-    const windows = this.#nemesis.inForce();
+    const windows = this.#nemesis.active();
     this.#nemesis.count(windows, 'info', 1);
     this.#open.set(process, { f, atMs, windows });
   }
@@ -191,7 +191,7 @@ export interface PerformanceData {
     readonly lagMs: Ms;
   };
   readonly faults: readonly FaultWindow[];
-  /** Operations that were invoked while at least one fault was in force, and ended `ok`. */
+  /** Operations that were invoked while at least one fault was active, and ended `ok`. */
   readonly okDuringFaults: number;
   readonly okInAll: number;
   /** Whether these figures lack operations, seconds or faults beyond the limits (`okInAll` and `okDuringFaults` are complete). */
@@ -249,9 +249,9 @@ type Fault = Omit<FaultWindow, 'longestGap' | 'recoveryMs' | Outcome | 'state' |
 /** Phases, faults and lags according to the history. */
 class NemesisRecord {
   readonly #faults = new Map<string, Fault>();
-  readonly #inForce = new Set<string>();
+  readonly #active = new Set<string>();
   readonly #lags: Span[] = [];
-  #inForceList: readonly string[] = [];
+  #activeList: readonly string[] = [];
   #firstAtMs: Ms | undefined;
   #lastAtMs: Ms = 0;
   #safetyAtMs: Ms | undefined;
@@ -284,9 +284,9 @@ class NemesisRecord {
     }
   }
 
-  /** Ids of the faults in force now. */
-  inForce(): readonly string[] {
-    return this.#inForceList;
+  /** Ids of the faults that are active now. */
+  active(): readonly string[] {
+    return this.#activeList;
   }
 
   count(faults: readonly string[], outcome: Outcome, by: number): void {
@@ -336,15 +336,15 @@ class NemesisRecord {
         info: 0,
       });
     }
-    this.#inForce.add(id);
-    this.#inForceList = [...this.#inForce];
+    this.#active.add(id);
+    this.#activeList = [...this.#active];
   }
 
   /** A fault that never began has only an end, and gets no window. */
   #end(fields: JsonObject, atMs: Ms): void {
     const id = text(fields['id']);
-    this.#inForce.delete(id);
-    this.#inForceList = [...this.#inForce];
+    this.#active.delete(id);
+    this.#activeList = [...this.#active];
     const fault = this.#faults.get(id);
     if (fault === undefined) return;
     fault.endedAtMs = atMs;

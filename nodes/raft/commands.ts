@@ -152,7 +152,7 @@ interface Members {
   readonly learners: readonly NodeId[];
 }
 
-/** The leader takes the complete membership that is wanted, and answers when it is in force. */
+/** The leader takes the complete membership that is wanted, and answers when it has taken effect. */
 async function changeMembers(context: CommandContext, change: (members: Members, node: NodeId) => Members): Promise<void> {
   const { ask, options, print } = context;
   const [address] = await findLeader(context);

@@ -12,7 +12,7 @@ export interface TallyRules {
 const rulesOfRun: TallyRules = { vacuousShareMax: 0, requiresEachFaultKind: false };
 export const rulesOfSim: TallyRules = { vacuousShareMax: 0.05, requiresEachFaultKind: true };
 
-/** In a campaign of this many seeds, each kind of fault planned in `KIND_PLANNED_SEEDS_MIN` seeds or more must have been in force once. */
+/** In a campaign of this many seeds, each kind of fault planned in `KIND_PLANNED_SEEDS_MIN` seeds or more must have been active once. */
 export const KIND_CAMPAIGN_SEEDS_MIN = 200;
 export const KIND_PLANNED_SEEDS_MIN = 20;
 /** At most this many seeds of each kind of problem are listed. */
@@ -92,7 +92,7 @@ export class CampaignTally {
       reasons.push(
         `${this.vacuousCount} of ${this.seedCount} seeds are vacuous (${percent(share)}): at most ${percent(vacuousShareMax)} may be`,
       );
-    for (const kind of this.#neverInForce())
+    for (const kind of this.#neverActive())
       reasons.push(`no ${kind.kind} fault ever took effect, though ${kind.seeds} seeds planned one: the campaign proves nothing about it`);
     if (leftOut > 0) reasons.push(`it was interrupted: ${leftOut} seeds were not run`);
     const campaign: readonly Outcome[] = reasons.length > 0 ? ['inconclusive'] : [];
@@ -101,7 +101,7 @@ export class CampaignTally {
     return { outcome: worstOutcome([this.#worst, ...campaign]), reasons };
   }
 
-  #neverInForce(): readonly FaultTally[] {
+  #neverActive(): readonly FaultTally[] {
     if (!this.#rules.requiresEachFaultKind || this.seedCount < KIND_CAMPAIGN_SEEDS_MIN) return [];
     return this.faults().filter(({ seeds, inForce }) => seeds >= KIND_PLANNED_SEEDS_MIN && inForce === 0);
   }

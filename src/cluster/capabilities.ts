@@ -46,12 +46,12 @@ export interface Clocks {
 export interface CommandFaults {
   has(kind: string): boolean;
   /** The kind of a fault whose commands have begun on this node and not ended. */
-  inForceOn(node: NodeId): string | undefined;
+  activeOn(node: NodeId): string | undefined;
   /** Calls back once the fault is proven, or is known to have failed. `end` must follow in any case; its error breaks the run. */
   begin(kind: string, node: NodeId, done: (proof: CommandProof, end: (ended: Done) => void) => void): void;
 }
 
-/** `unproven`: its command has run, and it has no proof. `merged`: the same command is in force already. */
+/** `unproven`: its command has run, and it has no proof. `merged`: the same command is active already. */
 export type CommandProof =
   | { readonly state: 'in-force' | 'unproven' | 'merged' }
   | { readonly state: 'idle' | 'missing'; readonly reason: string };

@@ -154,7 +154,7 @@ export interface Finding {
   readonly scenarios?: readonly FindingScenario[];
   /** The roles of the nodes at its moments, if the system reports any. */
   readonly states?: readonly FindingState[];
-  /** What caused the violation. Absent if the record does not prove a cause: a fault that was merely in force at that time is not one. */
+  /** What caused the violation. Absent if the record does not prove a cause: a fault that was merely active at that time is not one. */
   readonly cause?: FindingCause;
   /** What the system says about it: see its `noteOn`. */
   readonly note?: string;

@@ -56,8 +56,8 @@ export interface StepTiming {
 }
 
 /**
- * `idle`: its rules were in force, but no message met them; or a node refused what the fault asked for. `merged`: its target was already
- * down. `missing`: it never came into force.
+ * `in-force`: the fault was active. `idle`: its rules were set, but no message met them; or a node refused what the fault asked for.
+ * `merged`: its target was already down. `missing`: it never became active.
  */
 export type FaultState = 'in-force' | 'idle' | 'merged' | 'missing';
 
@@ -75,13 +75,13 @@ export interface FaultReport {
   readonly endedAtMs?: Ms;
   /**
    * Proves that the fault had an effect: frames cut, the new boot, the state read in /proc. `struckBefore` names a file operation that was
-   * held until the fault was in force, and `struckAfter` one that had gone on by then, or a line of a log.
+   * held until the fault was active, and `struckAfter` one that had gone on by then, or a line of a log.
    */
   readonly effect?: Json;
   /** Why the fault is `missing`, or which refusal made it `idle`. */
   readonly reason?: string;
   /**
-   * A stop or cut of the core phase, not a step of the schedule. It counts as in force whether or not a message meets it, and does not
+   * A stop or cut of the core phase, not a step of the schedule. It counts as active whether or not a message meets it, and does not
    * count for coverage.
    */
   readonly ofCore?: true;

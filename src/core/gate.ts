@@ -5,13 +5,13 @@ import type { Ms } from './time.ts';
 /**
  * What a gate measures in one run, during the load (the safety phase) only. Operations that overlap a time in which the harness itself was
  * late are left out, and counted as left out. About 1 % of operations hang on a fault for as long as it lasts, so latency during faults and
- * outside them are two figures. An operation is "outside" faults if it was never open while a fault was in force, nor between the end of a
+ * outside them are two figures. An operation is "outside" faults if it was never open while a fault was active, nor between the end of a
  * fault and the first successful write after it.
  */
 export interface RunFigures {
   /** Operations of the load that ended ok. */
   readonly okCount: number;
-  /** Of the operations invoked while a fault was in force, those that the system answered: `ok`, or a definite answer about the data. */
+  /** Of the operations invoked while a fault was active, those that the system answered: `ok`, or a definite answer about the data. */
   readonly duringFaults: {
     readonly answered: number;
     readonly asked: number;
@@ -106,7 +106,7 @@ export interface GateLimits extends FieldsOfKeys<typeof gateKeys> {
   readonly coverage?: {
     /** At least this number of different rules was evaluated, over all runs of the entry. */
     readonly rules?: number;
-    /** At least this share of the planned faults (without merged ones) was in force, over all runs of the entry. */
+    /** At least this share of the planned faults (without merged ones) was active, over all runs of the entry. */
     readonly faultsInForce?: number;
     /** Each of these `sometimes` assertions, or of all known ones, was reached by at least one run of the entry. */
     readonly sometimes?: 'all' | readonly string[];

@@ -36,7 +36,7 @@ export interface FrameMatch {
 }
 
 /**
- * What happens to the messages (or the connections) of one directed link while the rule is in force. `probability` applies to each message
+ * What happens to the messages (or the connections) of one directed link while the rule is active. `probability` applies to each message
  * that `match` selects; default 1. Rules of several faults all apply, in plan order.
  */
 export type LinkRule =
@@ -97,7 +97,7 @@ export interface ResetRule {
 
 export type LinkRuleKind = LinkRule['kind'];
 
-/** What the rules of one fault have done so far: proves that the fault was in force. */
+/** What the rules of one fault have done so far: proves that the fault was active. */
 export interface LinkEffect {
   /** Messages on a link with a rule of this fault that its match selected, and connection attempts that a cut link delayed. */
   readonly seen: number;

@@ -25,9 +25,12 @@ import { ProgramChanges } from './program-changes.ts';
 import type { NodeEffect, NodeEffects } from './targets.ts';
 import { readReference, resolveReference, type TargetContext } from './targets.ts';
 
-/** One fault in force, of any kind. Each callback is called once; those of link faults are called immediately, unless hosts must confirm their rules. */
+/**
+ * One active fault, of any kind. Each callback is called once; those of link faults are called immediately, unless hosts must confirm their
+ * rules.
+ */
 export interface ActiveFault {
-  /** Calls `done` when the fault is in force, or is known to have failed. */
+  /** Calls `done` when the fault is active, or is known to have failed. */
   begin(done: () => void): void;
   /** Removes only this fault's effect; calls `done` when the affected nodes have recovered. */
   end(done: () => void): void;
@@ -37,7 +40,7 @@ export interface ActiveFault {
 }
 
 /**
- * Proves that a fault was in force. The effect may gain values after the end of the fault: a node that another fault kept down boots later.
+ * Proves that a fault was active. The effect may gain values after the end of the fault: a node that another fault kept down boots later.
  */
 export interface Proof {
   readonly state: FaultState;
@@ -75,7 +78,7 @@ export function createNodeFault(
         nodeEffects = result;
         loss = lost;
         hasData = withData;
-        const comeBack = how === 'pause' || damage === 'wipe' ? [] : damage === undefined ? inForce(nodeEffects) : damaged;
+        const comeBack = how === 'pause' || damage === 'wipe' ? [] : damage === undefined ? affectedNodes(nodeEffects) : damaged;
         for (const node of comeBack) keeper.onceStarted(node, (boot) => (boots[node] = boot));
         done();
       };
@@ -87,7 +90,7 @@ export function createNodeFault(
     proof() {
       if (damage === 'wipe') return proveLoss(nodeEffects, damaged);
       if (damage !== undefined) return proveDamage(id, nodeEffects, damaged, boots, disks);
-      const stopped = inForce(nodeEffects);
+      const stopped = affectedNodes(nodeEffects);
       if (stopped.length === 0) return proveInjection(nodeEffects, {});
       if (how === 'pause') return proveInjection(nodeEffects, { stopped });
       if (how === 'kill') return proveInjection(nodeEffects, { exited: stopped, boots: { ...boots } });
@@ -156,7 +159,7 @@ export function createRestartFault(
   function timed(done: (result: NodeEffects) => void): (result: NodeEffects) => void {
     const fromMs = roundMs(clock.now());
     return (result) => {
-      for (const node of inForce(result)) restarts.push({ node, fromMs, toMs: roundMs(clock.now()) });
+      for (const node of affectedNodes(result)) restarts.push({ node, fromMs, toMs: roundMs(clock.now()) });
       done(result);
     };
   }
@@ -175,7 +178,7 @@ export function createRestartFault(
     proof() {
       const times = isLasting ? { givenAtMs: { ...givenAtMs }, ...defined({ completedAtMs, unchanged: changes?.unchanged }) } : {};
       const proof = proveInjection(nodeEffects, {
-        restarted: inForce(nodeEffects),
+        restarted: affectedNodes(nodeEffects),
         boots: { ...boots },
         ...defined({ settings }),
         ...times,
@@ -191,7 +194,7 @@ export function createRestartFault(
  * The nodes in the effect's `lost` stay down until the end of the run, even if the schedule ends the fault earlier.
  */
 function proveLoss(nodeEffects: NodeEffects, wiped: readonly NodeId[]): Proof {
-  const proof = proveInjection(nodeEffects, wiped.length === 0 ? {} : { exited: inForce(nodeEffects), lost: wiped });
+  const proof = proveInjection(nodeEffects, wiped.length === 0 ? {} : { exited: affectedNodes(nodeEffects), lost: wiped });
   return proof.state === 'missing' || wiped.length === 0 ? proof : { ...proof, state: 'in-force' };
 }
 
@@ -206,7 +209,12 @@ function proveDamage(
   if (reached.length === 0) return proveInjection(nodeEffects, {});
   const damaged = disks.effect(id).damaged.map((damage) => ({ ...damage }));
   const refused = reached.filter((node) => disks.lost(node) !== undefined);
-  const effect: JsonObject = { exited: inForce(nodeEffects), damaged, boots: { ...boots }, ...(refused.length === 0 ? {} : { refused }) };
+  const effect: JsonObject = {
+    exited: affectedNodes(nodeEffects),
+    damaged,
+    boots: { ...boots },
+    ...(refused.length === 0 ? {} : { refused }),
+  };
   const proof = proveInjection(nodeEffects, effect);
   if (proof.state === 'missing') return proof;
   return { state: damaged.length > 0 ? 'in-force' : 'idle', effect };
@@ -291,7 +299,8 @@ export function createClockFault(id: string, rule: ClockRule, nodes: readonly No
   return createRuleFault(nodes, disks, {
     begin: (node, done) => clocks.begin(id, node, rule, done),
     end: (node, done) => clocks.end(id, node, done),
-    prove: (nodeEffects) => proveInjection(nodeEffects, { skewed: inForce(nodeEffects), offsetMs: rule.offsetMs, driftPpm: rule.driftPpm }),
+    prove: (nodeEffects) =>
+      proveInjection(nodeEffects, { skewed: affectedNodes(nodeEffects), offsetMs: rule.offsetMs, driftPpm: rule.driftPpm }),
   });
 }
 
@@ -359,7 +368,7 @@ function createRuleFault(nodes: readonly NodeId[], disks: Disks, rule: NodeRule)
 function proveDiskRule({ kind }: LastingDiskRule, nodeEffects: NodeEffects, { calls, damaged, hasFitted }: DiskEffect): Proof {
   const done = { slow: 'delayed', fail: 'failed', skip: 'skipped' } as const;
   const effect: JsonObject = kind === 'misdirect' ? { damaged: damaged.map((damage) => ({ ...damage })) } : { [done[kind]]: calls };
-  const proof = proveInjection(nodeEffects, inForce(nodeEffects).length > 0 ? effect : {});
+  const proof = proveInjection(nodeEffects, affectedNodes(nodeEffects).length > 0 ? effect : {});
   if (proof.state !== 'in-force') return proof;
   return calls + damaged.length > 0 || hasFitted === true ? proof : { state: 'idle', effect };
 }
@@ -431,11 +440,11 @@ export function proveInjection(nodeEffects: NodeEffects, effect: JsonObject): Pr
     nodeEffect.state === 'missing' ? [`${node}: ${nodeEffect.reason}`] : [],
   );
   if (reasons.length > 0) return { state: 'missing', effect, reason: reasons.join('; ') };
-  if (inForce(nodeEffects).length > 0) return { state: 'in-force', effect };
+  if (affectedNodes(nodeEffects).length > 0) return { state: 'in-force', effect };
   const idle = [...nodeEffects].flatMap(([node, nodeEffect]) => (nodeEffect.state === 'idle' ? [`${node}: ${nodeEffect.reason}`] : []));
   return idle.length > 0 ? { state: 'idle', effect, reason: idle.join('; ') } : { state: 'merged', effect };
 }
 
-export function inForce(nodeEffects: NodeEffects): NodeId[] {
+export function affectedNodes(nodeEffects: NodeEffects): NodeId[] {
   return [...nodeEffects].flatMap(([node, { state }]) => (state === 'in-force' ? [node] : []));
 }

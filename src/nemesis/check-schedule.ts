@@ -4,7 +4,7 @@ import { readReference, referencesIn } from './targets.ts';
 
 /**
  * Refuses a schedule that refers to a step or node that does not exist, uses an id twice, could make a definite error wrong, or contains a
- * fault that can never come into force (`support`; absent: all faults are possible). Throws `FaultlineError` (exit 254).
+ * fault that can never become active (`support`; absent: all faults are possible). Throws `FaultlineError` (exit 254).
  */
 export function checkSchedule(
   steps: readonly FaultStep[],

@@ -1,7 +1,7 @@
 /** A fault that the file of `--attach` defines by commands. The cluster runs and proves them; this turns its answers into one proof. */
 import type { Cluster, CommandFaults, CommandProof } from '../cluster/index.ts';
 import { type Done, forAll, type Ms, type NodeId } from '../core/index.ts';
-import { type ActiveFault, inForce, proveInjection } from './active-fault.ts';
+import { type ActiveFault, affectedNodes, proveInjection } from './active-fault.ts';
 import type { NodeEffect } from './targets.ts';
 
 /** Such a fault counts as idle, so it meets no goal. */
@@ -11,7 +11,7 @@ interface CommandFaultContext {
   readonly cluster: Pick<Cluster, 'state'>;
   /** Given if the fault was drawn, not written by the user. */
   endOfDrawn?(): Ms;
-  /** Ends the run because a fault may stay in force. */
+  /** Ends the run because a fault may stay active. */
   failed(error: Error): void;
 }
 
@@ -23,7 +23,7 @@ export function createCommandFault(
 ): ActiveFault {
   const proofs = new Map<NodeId, CommandProof>();
   // Commands are written for a node that is whole, and may outlast their time in a drawn schedule.
-  const inForceBefore = new Map(nodes.map((node) => [node, endOfDrawn && commands.inForceOn(node)]));
+  const activeBefore = new Map(nodes.map((node) => [node, endOfDrawn && commands.activeOn(node)]));
   const ends: ((ended: Done) => void)[] = [];
 
   function beginOn(node: NodeId, done: () => void): void {
@@ -31,7 +31,7 @@ export function createCommandFault(
       proofs.set(node, { state: 'merged' });
       return done();
     }
-    const other = inForceBefore.get(node);
+    const other = activeBefore.get(node);
     if (other !== undefined) {
       proofs.set(node, { state: 'idle', reason: `it was not injected, because ${other} had not ended there` });
       return done();
@@ -56,7 +56,10 @@ export function createCommandFault(
     proof() {
       const nodeEffects = new Map([...proofs].map(([node, proof]) => [node, effectOf(proof)]));
       const isUnproven = [...proofs.values()].some(({ state }) => state === 'unproven');
-      return proveInjection(nodeEffects, { ...(inForce(nodeEffects).length > 0 && { isProven: true }), ...(isUnproven && { isUnproven }) });
+      return proveInjection(nodeEffects, {
+        ...(affectedNodes(nodeEffects).length > 0 && { isProven: true }),
+        ...(isUnproven && { isUnproven }),
+      });
     },
   };
 }

@@ -63,7 +63,7 @@ describe('the core phase', () => {
     expect([report('f2').state, world.cluster.state('n4')]).toEqual(['in-force', 'down']);
   });
 
-  it('reports its stops after the steps of the schedule, each in force with its effect', () => {
+  it('reports its stops after the steps of the schedule, each active and with its effect', () => {
     const { world, report, nemesis, beginCore, heal } = playCore([{ id: 'f1', kind: 'kill', target: ['n1'], when: { atMs: 100 } }]);
     world.runUntil(1000);
     expect(nemesis.reports().map(({ id }) => id)).toEqual(['f1']);

@@ -7,7 +7,7 @@ const safetyMs = 120_000;
 const seedCount = 50;
 
 describe('drawn schedules, run completely', () => {
-  it('put every fault in force, end all of them, and give the same result when repeated', () => {
+  it('make every fault active, end all of them, and give the same result when repeated', () => {
     for (let seed = 1; seed <= seedCount; seed += 1) {
       const first = playDrawn(seed);
       for (const report of first)

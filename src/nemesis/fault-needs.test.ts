@@ -45,7 +45,7 @@ describe('faults drawn for a minimal system', () => {
     expect([...shapes].sort()).toEqual(['bridge', 'halves', 'isolate', 'one-way', 'ring']);
   });
 
-  it('exclude exactly the random faults that can never come into force', () => {
+  it('exclude exactly the random faults that can never become active', () => {
     const ofLeader = ['partition-leader', 'kill-leader', 'pause-leader'];
     // None of these worlds is `namespaces`.
     const all = [...randomFaults.keys()].filter((name) => name !== 'packet-loss' && name !== 'blackhole');

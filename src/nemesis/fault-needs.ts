@@ -1,5 +1,5 @@
 /**
- * What a fault needs from the system under test and from the world of its nodes. Without this a fault can never come into force: it would
+ * What a fault needs from the system under test and from the world of its nodes. Without this a fault can never become active: it would
  * wait for a leader that nothing reports, or for a message that nothing can read, and the run would prove nothing. All of this is known
  * before the run begins, so it is checked wherever a fault is chosen. A random schedule contains no fault with an unmet need. If the user
  * asks for such a fault, it is refused with an error that names the missing field of the module and what is possible instead.
@@ -164,7 +164,7 @@ export function describeUnmet({ expected, got, why }: UnmetNeed): string {
   return `expected ${expected}, got ${got}: ${why}`;
 }
 
-/** The first unmet need of this fault; undefined if the fault can come into force. */
+/** The first unmet need of this fault; undefined if the fault can become active. */
 export function unmetNeed(step: FaultSpec | FaultStep, support: FaultSupport): UnmetNeed | undefined {
   return unmetByKind(step, support) ?? unmetByTarget(step, support) ?? unmetByMessages(step, support) ?? unmetByTriggers(step, support);
 }

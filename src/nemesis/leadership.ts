@@ -104,7 +104,7 @@ export interface LeaderAbsence {
   readonly epochBefore: number;
   /** Whether the nodes that the fault does not affect can replace the leader. */
   readonly othersCanLead: boolean;
-  /** Whether another fault was in force or a node died meanwhile. */
+  /** Whether another fault was active or a node died meanwhile. */
   disturbed: boolean;
   awayMs: Ms;
   /** The highest epoch with a leader when the fault ended. */
@@ -120,7 +120,7 @@ export function beginAbsence(spec: FaultSpec, othersCanLead: boolean, epochBefor
 /**
  * Adds the proof that an unreachable leader was replaced: a leader of a higher epoch. The fault is `missing` without that proof, but only if
  * nothing else explains why there is no new leader: the old one was unreachable for several times the longest failover, a majority of the
- * others was up and connected all the time, and no other fault was in force. A higher epoch at any later time is accepted, because a slow
+ * others was up and connected all the time, and no other fault was active. A higher epoch at any later time is accepted, because a slow
  * failover does not mean that the fault is missing. `epochName`: the system's name for an epoch. `failoverMaxMs`: the longest time that its
  * failover takes.
  *

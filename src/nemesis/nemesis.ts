@@ -108,7 +108,7 @@ export interface Nemesis {
    * `endedAtMs` are on the cluster's clock. Final after `endAll`.
    */
   reports(): FaultReport[];
-  /** The faults now in force, for the progress display: `kill n2`. */
+  /** The faults that are active now, for the progress display: `kill n2`. */
   active(): string[];
   /** The leader, according to the nodes' reports. */
   leader(): { readonly node: NodeId; readonly epoch: number | undefined } | undefined;
@@ -157,7 +157,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       for (const waiter of waiting.take(step)) waiter.begun(step.beganAtMs ?? phaseAtMs);
       retryAll();
     },
-    inForce: reportHealed,
+    becameActive: reportHealed,
     done(step) {
       if (step.beganAtMs === undefined) for (const waiter of waiting.take(step)) waiter.never(neverBegan(step));
       reportHealed();
@@ -397,7 +397,7 @@ function neverBegan({ id, reason }: Step): string {
 }
 
 /**
- * A cut of the core phase is in force once its rules are, even if no message met it: a node that has given up on a silent peer, or a short
+ * A cut of the core phase is active once its rules are, even if no message met it: a node that has given up on a silent peer, or a short
  * phase, does not mean that nothing was tested. The phase is checked by what the core does, and the effect lists what was cut.
  */
 function checkCoreProof(proof: Proof): Proof {

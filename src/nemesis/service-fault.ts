@@ -23,7 +23,7 @@ const BEGIN_BY_LEADER_MS = 2000;
 /** How long a request is repeated that another fault may have made fail. If it still fails then, it is itself to blame. */
 const BEGIN_WHILE_ISOLATED_MS = 5000;
 /**
- * How long the request to end a fault is repeated. A fault that stays in force would look like the system's failure to recover. A leader may
+ * How long the request to end a fault is repeated. A fault that stays active would look like the system's failure to recover. A leader may
  * first have to be elected, and to bring other nodes up to date.
  */
 const END_RETRY_MS = 5000;
@@ -45,7 +45,7 @@ export interface ServiceFaultContext {
   /** Nodes that the run takes away for good, sooner or later, by damage to their disks. */
   readonly doomed: readonly NodeId[];
   leader(service?: string): NodeId | undefined;
-  /** Ends the run because a fault stays in force: the rest of the run would prove nothing. */
+  /** Ends the run because a fault stays active: the rest of the run would prove nothing. */
   failed(error: Error): void;
   /** Whether the plan has aimed another fault at this request, and so expects it to fail. */
   mayFail?(): boolean;

@@ -43,13 +43,13 @@ export interface StepContext extends ResolveContext {
    * will not begin.
    */
   whenBegun(after: string | undefined, begun: (fromMs: Ms) => void, never: (reason: string) => void): void;
-  /** Whether another fault is in force, or any node is not up. */
+  /** Whether another fault is active, or any node is not up. */
   disturbed(step: string): boolean;
   /** Whether another of the system's own faults may keep this node from answering, although the node is up. */
   isIsolated(node: NodeId, step: string): boolean;
   begun(step: Step): void;
   /** Called once the fault has affected all its nodes. */
-  inForce(): void;
+  becameActive(): void;
   done(step: Step): void;
   /** Corrects the fault's own proof. */
   correctProof?(proof: Proof): Proof;
@@ -64,7 +64,7 @@ export interface StepContext extends ResolveContext {
   readonly scenario?: string | undefined;
 }
 
-/** `waiting` for its trigger, `resolving` its targets, `beginning` until in force, `ending` until the affected nodes have recovered. */
+/** `waiting` for its trigger, `resolving` its targets, `beginning` until it is active, `ending` until the affected nodes have recovered. */
 export type StepState = 'waiting' | 'resolving' | 'beginning' | 'active' | 'ending' | 'done';
 
 /** How long a role may take to be resolved, unless the step has its own limit. */
@@ -83,7 +83,7 @@ export class Step {
   readonly #disarms: (() => void)[] = [];
   #resolved: ResolvedStep | undefined;
   #waitsFor = '';
-  #inForceAtMs: Ms = 0;
+  #activeAtMs: Ms = 0;
   #endedAtMs: Ms | undefined;
   #endRequested = false;
   #setOffBy: NodeId | undefined;
@@ -130,13 +130,13 @@ export class Step {
     else if (this.state === 'resolving') this.#miss(`the schedule ended while it waited for ${this.#waitsFor}`);
   }
 
-  /** A fault that is still beginning ends once it is in force: its effect must be complete before it can be undone. */
+  /** A fault that is still beginning ends once it is active: its effect must be complete before it can be undone. */
   end(): void {
     if (this.state === 'beginning') this.#endRequested = true;
     if (this.state !== 'active' || this.#resolved === undefined) return;
     this.state = 'ending';
     this.#dropTriggers();
-    if (this.#absence !== undefined) this.#absence.awayMs = roundMs(this.#context.clock.now() - this.#inForceAtMs);
+    if (this.#absence !== undefined) this.#absence.awayMs = roundMs(this.#context.clock.now() - this.#activeAtMs);
     this.#resolved.fault.end(() => this.#finish());
   }
 
@@ -228,10 +228,10 @@ export class Step {
     resolution.fault.begin(() => {
       this.#cause?.release();
       this.state = 'active';
-      this.#inForceAtMs = this.#context.clock.now();
+      this.#activeAtMs = this.#context.clock.now();
       if (this.#endRequested || resolution.fault.proof().state === 'missing') this.end();
       else if (forMs !== undefined) this.#timer = this.#context.clock.timer(forMs, () => this.end());
-      this.#context.inForce();
+      this.#context.becameActive();
     });
     const end = (_?: NodeId, cause?: Cause): void => {
       this.end();

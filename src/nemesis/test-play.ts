@@ -53,7 +53,7 @@ export interface Played {
   readonly failures: readonly string[];
   readonly records: readonly { f: string; id: Json }[];
   report(id: string): FaultReport;
-  /** Runs the core phase until the core is up and the core stops are in force; returns its error. */
+  /** Runs the core phase until the core is up and the core stops are active; returns its error. */
   beginCore(): Error | undefined;
   /** Runs the heal phase to its end; returns its error. */
   heal(): Error | undefined;

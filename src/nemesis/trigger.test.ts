@@ -155,7 +155,7 @@ describe('the proof of a leader fault', () => {
     expect(report('f1')).toMatchObject({ state: 'in-force', effect: { termBefore: 1, termAfter: 1 } });
   });
 
-  it('does not require one after a short absence, or if another fault was in force', () => {
+  it('does not require one after a short absence, or if another fault was active', () => {
     const brief = play([{ ...pause, forMs: 900 }]);
     const beside = play([pause, { id: 'f2', kind: 'drop', from: 'nodes', to: 'nodes', when: { atMs: 3000 }, forMs: 100 }]);
     for (const { world, nemesis, report } of [brief, beside]) {

@@ -45,7 +45,7 @@ export interface TriggerOutcome {
 export interface Cause {
   /** Names it in the fault's effect. */
   effect(): JsonObject;
-  /** Lets a held operation go on. Must be called, and may be called again. `isEarly`: the fault is not in force yet. */
+  /** Lets a held operation go on. Must be called, and may be called again. `isEarly`: the fault is not active yet. */
   release(isEarly?: boolean): void;
 }
 

@@ -45,7 +45,8 @@ interface LaneOptions {
 
 /**
  * One direction of a connection. It reads bytes, splits them into messages, applies the link's rules, and writes. While the connection is
- * cut or has no destination, the bytes wait unsplit. They enter the link when it carries them again, under the rules in force at that time.
+ * cut or has no destination, the bytes wait unsplit. They enter the link when it carries them again, under the rules that are active at
+ * that time.
  */
 export class Lane {
   readonly #options: LaneOptions;

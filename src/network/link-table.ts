@@ -119,7 +119,7 @@ interface HeldMessage {
 
 interface FaultEntry {
   readonly record: FaultRecord;
-  /** The links of the fault while it is in force. */
+  /** The links of the fault while it is active. */
   links: readonly LinkState[] | undefined;
   /** Message counters of each link. They are kept when the fault ends, so that a fault that begins again continues its random draws. */
   readonly ordinals: Map<string, Map<string, number>>;

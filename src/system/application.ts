@@ -131,7 +131,7 @@ export interface CallPlace {
   readonly url: string;
   readonly signal: AbortSignal;
   /**
-   * Ends an action, and reports that the answer of the system was wrong, whichever faults were in force. Faultline always gives it. It is
+   * Ends an action, and reports that the answer of the system was wrong, whichever faults were active. Faultline always gives it. It is
    * optional so that code which builds a `CallPlace` itself still compiles.
    */
   violation?(message: string): never;

@@ -17,7 +17,7 @@ export interface Reading {
   readonly isProbe?: true;
 }
 
-/** `undisturbed`: no fault has begun, and no node has ended. `calm`: no fault is in force now. */
+/** `undisturbed`: no fault has begun, and no node has ended. `calm`: no fault is active now. */
 export interface RunMoment {
   readonly faults: 'undisturbed' | 'calm' | 'in-force';
   readonly isUnderLoad: boolean;
@@ -31,7 +31,7 @@ export interface ExcusedError {
 
 interface Subject {
   hasWorked: boolean;
-  /** The first error while no fault was in force. */
+  /** The first error while no fault was active. */
   whileCalm?: ExcusedError;
   /** The error of the last call for each node, if that call threw. */
   readonly lasting: Map<NodeId | undefined, RunMoment & ExcusedError>;

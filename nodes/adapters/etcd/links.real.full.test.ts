@@ -59,8 +59,8 @@ describe.skipIf(!hasProgram('etcd'))('the links between unmodified members of et
   });
 
   /**
-   * While the rule is in force, nothing arrives over these links, but over the others of this leader. Afterwards everything arrives again. Only
-   * the leader's links are looked at, because followers have nothing to tell each other.
+   * While the rule is active, nothing arrives over these links, but over the others of this leader. Afterwards everything arrives again.
+   * Only the leader's links are looked at, because followers have nothing to tell each other.
    */
   async function expectSilence({ from: leader }: Link, links: readonly Link[], rule: LinkRule): Promise<void> {
     const used = pairs.filter(({ from, to }) => from === leader || to === leader);

@@ -180,7 +180,7 @@ describe('coverage', () => {
     expect(limited({ coverage: { rules: 4 } }, runs).violated).toBe('limit');
   });
 
-  it('counts faults in force, without those that were merged', () => {
+  it('counts active faults, without those that were merged', () => {
     const faults = [faultReport('a'), faultReport('b', 'idle'), faultReport('c', 'merged'), faultReport('d')];
     const share = (faultsInForce: number) => limited({ coverage: { faultsInForce } }, [runOf('kv', 1, { faults })]);
     expect(limit(share(0.66), 'coverage-faults')).toMatchObject({ state: 'met', measured: '66.66 % (2 of 3 faults)' });
@@ -188,7 +188,7 @@ describe('coverage', () => {
     expect(limited({ coverage: { faultsInForce: 0.1 } }, [runOf('kv', 1, { faults: [] })]).outcome).toBe('inconclusive');
   });
 
-  it('does not count faults of the core phase, which are always in force', () => {
+  it('does not count faults of the core phase, which are always active', () => {
     const faults = [faultReport('a', 'idle'), { ...faultReport('core-n3'), ofCore: true } as const];
     const result = limited({ coverage: { faultsInForce: 0.5 } }, [runOf('kv', 1, { faults })]);
     expect(limit(result, 'coverage-faults')).toMatchObject({ state: 'failed', measured: '0 % (0 of 1 fault)' });

@@ -263,14 +263,14 @@ class WorstRun {
   }
 }
 
-/** What the runs of an entry covered together: the rules evaluated, the share of faults in force, and the assertions reached. */
+/** What the runs of an entry covered together: the rules evaluated, the share of active faults, and the assertions reached. */
 class CoverageLimits {
   readonly #entry: GatedEntry;
   readonly #limits: NonNullable<GateLimits['coverage']>;
   readonly #rules = new Set<string>();
   readonly #sometimes = new SometimesCounts();
   #runs = 0;
-  #inForce = 0;
+  #activeCount = 0;
   #planned = 0;
 
   constructor(entry: GatedEntry, limits: NonNullable<GateLimits['coverage']>) {
@@ -278,14 +278,14 @@ class CoverageLimits {
     this.#limits = limits;
   }
 
-  /** Merged faults are left out: their target was already down. Faults of the core phase are left out too: they are always in force. */
+  /** Merged faults are left out: their target was already down. Faults of the core phase are left out too: they are always active. */
   add(run: RunSummary, { rules }: RunFigures): void {
     if (this.#limits.sometimes !== undefined) this.#sometimes.add(run);
     this.#runs += 1;
     for (const rule of rules) this.#rules.add(rule);
     const planned = run.faults.filter(({ state, ofCore }) => state !== 'merged' && ofCore !== true);
     this.#planned += planned.length;
-    this.#inForce += planned.filter(({ state }) => state === 'in-force').length;
+    this.#activeCount += planned.filter(({ state }) => state === 'in-force').length;
   }
 
   results(): GateResult[] {
@@ -313,12 +313,12 @@ class CoverageLimits {
         const state = isOpen ? this.#notReached() : ({ state: 'unmeasured', note: 'no fault was planned' } as const);
         results.push({ limit: 'coverage-faults', entry, measured: 'nothing', ...allowed, ...state });
       } else {
-        const share = this.#inForce / this.#planned;
+        const share = this.#activeCount / this.#planned;
         results.push({
           limit: 'coverage-faults',
           entry,
           ...(isPartOf(this.#entry) || share < faultsInForce ? this.#notReached() : { state: 'met' }),
-          measured: `${formatShare(share)} (${this.#inForce} of ${plural(this.#planned, 'fault')})`,
+          measured: `${formatShare(share)} (${this.#activeCount} of ${plural(this.#planned, 'fault')})`,
           measuredValue: share,
           ...allowed,
         });

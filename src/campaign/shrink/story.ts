@@ -237,7 +237,7 @@ function likenessOfPoll({ invocation, completion }: OperationRecord, isCited: bo
 interface Known {
   /** The effect of each fault by id, from the event of its end. */
   readonly effects: ReadonlyMap<string, Json>;
-  /** Faults that are in force, except those whose nodes never restart: their end changes nothing. */
+  /** Faults that are active, except those whose nodes never restart: their end changes nothing. */
   readonly open: Set<string>;
   /** Nodes that stay down for good so far, and the reason. */
   readonly taken: Map<string, string>;

@@ -139,7 +139,7 @@ function faultCalls({ drive, cuts, faultCommands, options }: AttachedParts): Pic
     },
     commandFaults: {
       has: (kind) => Object.hasOwn(options.attachment.faults, kind),
-      inForceOn: (node) => faultCommands.inForceOn(node),
+      activeOn: (node) => faultCommands.activeOn(node),
       begin(kind, node, done) {
         const answer = drive.bound(done);
         callBack(faultCommands.begin(kind, node), (error, begun) => {

@@ -254,7 +254,7 @@ export class AttachedParts {
     return { ...this.options.credentials, certifiedHost: this.hostNames[node] };
   }
 
-  /** Undoes every fault that is still in force. It continues after a failure, and rejects with the first one. */
+  /** Undoes every fault that is still active. It continues after a failure, and rejects with the first one. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;

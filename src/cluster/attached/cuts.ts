@@ -61,7 +61,7 @@ export class HostCuts {
     });
   }
 
-  /** Resolves when the rules of the table are in force on all hosts, and the counts of ended faults are complete. */
+  /** Resolves when the rules of the table are active on all hosts, and the counts of ended faults are complete. */
   async settled(): Promise<void> {
     await this.#changes;
   }

@@ -43,7 +43,7 @@ export class FaultCommands {
     this.#options = options;
   }
 
-  /** `end` rejects if the fault may still be in force. */
+  /** `end` rejects if the fault may still be active. */
   async begin(kind: string, node: NodeId): Promise<CommandProof & { end(): Promise<void> }> {
     const { attachment } = this.#options;
     const fault = attachment.faults[kind];
@@ -59,7 +59,7 @@ export class FaultCommands {
     return { ...(await use.begin()), end };
   }
 
-  inForceOn(node: NodeId): string | undefined {
+  activeOn(node: NodeId): string | undefined {
     return [...this.#open.values()].find(({ affected }) => affected.some(({ name }) => name === node))?.kind;
   }
 
@@ -168,7 +168,7 @@ class CommandUse {
   }
 
   #notEnded(why: string): FaultlineError {
-    const message = `${this.#options.attachment.file}: ${this.#title} may still be in force, so look at the cluster: ${why}.`;
+    const message = `${this.#options.attachment.file}: ${this.#title} may still be active, so look at the cluster: ${why}.`;
     return new FaultlineError('command-not-undone', message);
   }
 

@@ -27,7 +27,7 @@ export class DiskRules {
   }
 
   /** By fault. */
-  get inForce(): ReadonlyMap<string, LastingDiskRule> {
+  get active(): ReadonlyMap<string, LastingDiskRule> {
     return this.#rules;
   }
 

@@ -58,7 +58,7 @@ export class FaultyDisk {
     this.#rules.set(fault, rule);
     this.#volume.space.setFull(this.#rules.isFull);
     // A delay that outlasted its fault would look like a system that does not recover.
-    if ([...this.#rules.inForce.values()].every(({ kind }) => kind !== 'slow'))
+    if ([...this.#rules.active.values()].every(({ kind }) => kind !== 'slow'))
       for (const request of this.#waiting.keys()) this.hurry(request);
   }
 

@@ -10,7 +10,7 @@ import { readTracers } from './procfs.ts';
  * changes what their system calls do, so this works with any program.
  */
 export interface DiskCalls {
-  /** Sets the rule of a fault for a node; undefined removes it. Calls back once it is in force. */
+  /** Sets the rule of a fault for a node; undefined removes it. Calls back once it is active. */
   set(node: NodeId, fault: string, rule: LastingDiskRule | undefined, done: Done): void;
   /** Continues after the node has started or was resumed. */
   attach(node: NodeId, done: Done): void;

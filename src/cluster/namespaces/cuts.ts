@@ -33,7 +33,7 @@ export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: R
   /** The faults that drop only a share. Each has a second counter, for all packets. */
   const partial = new Set<string>();
   const counts = new Map<string, { seen: number; affected: number }>();
-  let inForce = '';
+  let activeRules = '';
   let isOver = false;
 
   const stop = table.onChange(() => attempt(update));
@@ -84,9 +84,9 @@ export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: R
       ...rule(all, 'drop'),
       ...table.losses().flatMap(losing),
     ].join('\n');
-    if (next === inForce) return;
+    if (next === activeRules) return;
     runNft(`flush chain ip ${rules} cuts\n${next}\n`);
-    inForce = next;
+    activeRules = next;
   }
 
   /** If a connection passes a proxy, its packets are lost between the proxy and the node that has dialled. */

@@ -39,7 +39,7 @@ export function toolEnvironment(): Record<string, string> {
   return { PATH: [process.env['PATH'] ?? [], systemFolders].flat().join(':'), LC_ALL: 'C' };
 }
 
-/** Runs a tool and returns its output. It blocks, so that a change of the network is in force when the caller records it. */
+/** Runs a tool and returns its output. It blocks, so that a change of the network has taken effect when the caller records it. */
 export function runTool(tool: Tool, args: readonly string[], input = ''): string {
   // In its own session, Ctrl-C does not end the tool in the middle of a change.
   const options = { input, env: toolEnvironment(), timeout: TOOL_MAX_MS, detached: true };

@@ -163,7 +163,7 @@ describe('a simulated disk', () => {
     expect(toy.cluster.disks.effect('f1').calls).toBe(2);
   });
 
-  it('delays each call while a rule for a slow disk is in force', () => {
+  it('delays each call while a rule for a slow disk is active', () => {
     const took = (latencyMs: number) => {
       const toy = createToy();
       drive(toy, (finish) => {

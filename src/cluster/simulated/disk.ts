@@ -209,7 +209,7 @@ export class SimulatedDisk {
   }
 
   #append(file: DiskFile, bytes: Uint8Array): void {
-    for (const [fault, rule] of this.#rules.inForce) {
+    for (const [fault, rule] of this.#rules.active) {
       if (rule.kind !== 'misdirect') continue;
       const offset = this.#drawOld(file, bytes.length);
       if (offset === undefined) continue;

@@ -244,7 +244,7 @@ export interface FaultFamily {
   readonly about: FaultAbout;
 }
 
-/** For faults, `proof` also says how it is known that they were in force. */
+/** For faults, `proof` also says how it is known that they were active. */
 interface FaultAbout extends About {
   readonly proof: string;
 }

@@ -122,7 +122,7 @@ function rowOfRun(run: RunSummary, repeat: string, group: number, link: string |
     headline: brief(result, TEXT_CHARS_MAX),
     ...(state === 'pass' || explanation === undefined || explanation === result ? {} : { explanation: brief(explanation, TEXT_CHARS_MAX) }),
     ops: [ops.ok, ops.fail, ops.info],
-    faults: countFaultStates(faults).inForce,
+    faults: countFaultStates(faults).active,
     ...defined({ durationMs, link }),
     reproduce,
     group: group < GROUPS_MAX ? group : -1,

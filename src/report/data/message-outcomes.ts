@@ -117,7 +117,7 @@ const LOCAL_TRANSIT_MS = 100;
 /** In the simulation every latency is well below this many times the mean. */
 const TRANSIT_MEANS = 5;
 
-/** The effect of one fault on the messages of one link, and when it was in force. */
+/** The effect of one fault on the messages of one link, and when it was active. */
 interface LinkFault extends AffectedLink {
   /** Index of the fault. */
   readonly fault: number;
@@ -178,7 +178,7 @@ export class LinkFaults {
   }
 }
 
-/** Whether the fault was certainly in force when the message was sent. */
+/** Whether the fault was certainly active when the message was sent. */
 function isSure({ fromMs, toMs }: LinkFault, atMs: number): boolean {
   return atMs > fromMs + EDGE_MS && atMs < toMs - EDGE_MS;
 }

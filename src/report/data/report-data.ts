@@ -180,7 +180,7 @@ export interface PhaseSpan extends Span {
   readonly name: PhaseName;
 }
 
-/** One fault of the plan: its kind, when it was in force, and how operations ended meanwhile. */
+/** One fault of the plan: its kind, when it was active, and how operations ended meanwhile. */
 export interface FaultInterval {
   readonly id: string;
   readonly kind: string;
@@ -197,11 +197,11 @@ export interface FaultInterval {
   readonly effect?: Json;
   readonly removed?: Removed;
   readonly reason?: string;
-  /** Links between nodes that the fault cut: every message on them was lost while it was in force. */
+  /** Links between nodes that the fault cut: every message on them was lost while it was active. */
   readonly cut: readonly { readonly from: NodeId; readonly to: NodeId }[];
   /** Nodes that never came back after the fault. */
   readonly taken: readonly TakenNode[];
-  /** State of the target nodes while the fault was in force; absent if they kept running. */
+  /** State of the target nodes while the fault was active; absent if they kept running. */
   readonly stops?: 'down' | 'paused';
   /** The target nodes lied. */
   readonly isLie?: true;
@@ -211,7 +211,7 @@ export interface FaultInterval {
   readonly forGood: boolean;
   /** The fault is background latency, which no sentence names. */
   readonly isBackground?: true;
-  /** Outcomes of the operations invoked while the fault was in force. */
+  /** Outcomes of the operations invoked while the fault was active. */
   readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
 }
 

@@ -308,7 +308,7 @@ function lower(text: string): string {
 
 const NAMED_MAX = 6;
 
-/** Faults that were in force at some time between `fromMs` and `toMs`, in the order in which they began. */
+/** Faults that were active at some time between `fromMs` and `toMs`, in the order in which they began. */
 export function faultsDuring({ data }: Run, fromMs: number, toMs: number): FaultInterval[] {
   return data.faults
     .filter(({ isBackground }) => isBackground !== true)

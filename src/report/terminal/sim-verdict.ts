@@ -170,13 +170,13 @@ function seedsLine({ seedRanges, seedCount, plannedCount, stoppedAtViolation, vi
   return `${[...ranges, ...more].join(', ')}: ${ran} in ${formatDuration(elapsedMs)}${stopped}`;
 }
 
-/** The outcomes of all faults, and the kinds that were never in force; for `--verbose` a table by kind. */
+/** The outcomes of all faults, and the kinds that were never active; for `--verbose` a table by kind. */
 function faultLines(faults: readonly FaultTally[], { verbose }: TerminalOptions): string[] {
   if (verbose !== true || faults.length === 0) {
     const total = (state: 'inForce' | 'idle' | 'merged' | 'missing'): number => faults.reduce((sum, each) => sum + each[state], 0);
     const never = faults.flatMap(({ kind, inForce }) => (inForce === 0 ? [kind] : []));
     const states = describeFaultStates({
-      inForce: total('inForce'),
+      active: total('inForce'),
       idle: total('idle'),
       merged: total('merged'),
       missing: total('missing'),

@@ -52,6 +52,7 @@ export interface FaultTally {
   readonly kind: FaultKind;
   /** Number of runs that planned at least one. */
   readonly seeds: number;
+  /** Number of faults that were active. The page of a campaign stores this name. */
   readonly inForce: number;
   readonly idle: number;
   readonly merged: number;

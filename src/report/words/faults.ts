@@ -2,7 +2,7 @@
 import { type FaultReport, formatCount, type Goal, plural } from '../../core/index.ts';
 
 export interface FaultStates {
-  readonly inForce: number;
+  readonly active: number;
   readonly idle: number;
   readonly merged: number;
   readonly missing: number;
@@ -11,13 +11,13 @@ export interface FaultStates {
 /** Those of the majority phase count like any other. */
 export function countFaultStates(faults: readonly FaultReport[]): FaultStates {
   const count = (wanted: FaultReport['state']): number => faults.filter(({ state }) => state === wanted).length;
-  return { inForce: count('in-force'), idle: count('idle'), merged: count('merged'), missing: count('missing') };
+  return { active: count('in-force'), idle: count('idle'), merged: count('merged'), missing: count('missing') };
 }
 
 /** `19 took effect`. A fault that failed is always named, and those without an effect only if `isDetailed`. */
-export function describeFaultStates({ inForce, idle, merged, missing }: FaultStates, isDetailed = false): string {
-  if (inForce + idle + merged + missing === 0) return 'none planned';
-  const parts = [`${inForce === 0 ? 'none' : formatCount(inForce)} took effect`];
+export function describeFaultStates({ active, idle, merged, missing }: FaultStates, isDetailed = false): string {
+  if (active + idle + merged + missing === 0) return 'none planned';
+  const parts = [`${active === 0 ? 'none' : formatCount(active)} took effect`];
   if (isDetailed && idle > 0) parts.push(`${formatCount(idle)} had no effect`);
   if (isDetailed && merged > 0) parts.push(`${formatCount(merged)} found the target already stopped`);
   if (missing > 0) parts.push(`${formatCount(missing)} failed`);
@@ -26,8 +26,8 @@ export function describeFaultStates({ inForce, idle, merged, missing }: FaultSta
 
 /** `19 faults took effect`. */
 export function describeEffectiveFaults(faults: readonly FaultReport[]): string {
-  const { inForce } = countFaultStates(faults);
-  return `${inForce === 0 ? 'no fault' : plural(inForce, 'fault')} took effect`;
+  const { active } = countFaultStates(faults);
+  return `${active === 0 ? 'no fault' : plural(active, 'fault')} took effect`;
 }
 
 /** The name of this goal in stored runs. It is also met if a fault was injected, and had no effect. */

@@ -67,7 +67,7 @@ export function nameFaultState(state: FaultReport['state'] | 'unended'): string 
   return state === 'in-force' ? 'active' : state;
 }
 
-/** Faults of the schedule, without those of the core phase, which are always in force. */
+/** Faults of the schedule, without those of the core phase, which are always active. */
 export function scheduledFaults(faults: readonly FaultReport[]): readonly FaultReport[] {
   return faults.filter(({ ofCore }) => ofCore !== true);
 }
@@ -101,7 +101,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
     ...Object.values(results).flatMap(summaryLines),
     keptRules ? `The nodes violated no rule: ${plural(rules.length, 'rule')} checked, ${plural(times, 'time')} in all.` : undefined,
     ...unchecked.map((line) => `Not checked: ${line}.`),
-    `${capitalize(plural(verdict.ops.ok, 'operation'))} succeeded, ${formatCount(verdict.ops.fail)} failed and ${formatCount(verdict.ops.info)} ended unknown, in ${describeDuration(verdict)}${describeFaultsInForce(verdict)}.`,
+    `${capitalize(plural(verdict.ops.ok, 'operation'))} succeeded, ${formatCount(verdict.ops.fail)} failed and ${formatCount(verdict.ops.info)} ended unknown, in ${describeDuration(verdict)}${describeActiveFaults(verdict)}.`,
     ...sentencesOfNote(verdict.note),
   ];
   const [levels] = Object.values(results).flatMap((result) => levelsOf(result) ?? []);
@@ -111,7 +111,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const ofChecks = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
   const knownCount = verdict.findings?.filter(isKnown).length ?? 0;
   const headline = knownCount > 0 ? `Nothing but ${plural(knownCount, 'known finding')}` : ofChecks;
-  const faultCount = countFaultStates(verdict.faults).inForce;
+  const faultCount = countFaultStates(verdict.faults).active;
   const underFaults = faultCount === 0 ? '' : ` under ${plural(faultCount, 'fault')}`;
   return {
     headline: `${headline}${verdict.faults.length === 0 ? ' without faults' : underFaults}`,
@@ -158,7 +158,7 @@ export function inconclusiveHeadline(reason = 'not everything could be checked')
   return `${notDecided}${brief(first, HEADLINE_REASON_CHARS_MAX)}`;
 }
 
-function describeFaultsInForce({ faults }: RunVerdict): string {
+function describeActiveFaults({ faults }: RunVerdict): string {
   return faults.length === 0 ? ', without any fault' : `, while ${describeEffectiveFaults(faults)}`;
 }
 

@@ -1,6 +1,6 @@
 /**
  * In a run without final reads, nothing asks the nodes at the end whether they still serve. The load shows it instead: a node whose last
- * requests all timed out, although no fault was in force, may hang.
+ * requests all timed out, although no fault was active, may hang.
  */
 import {
   type CheckerResult,
@@ -50,7 +50,7 @@ export function withSilentNodes(
   return { verdict: 'unknown', reason: `${sentences.join('; ')}, even while no fault was active: it may hang`, findings: [] };
 }
 
-/** The time within this span during which no fault was in force. */
+/** The time within this span during which no fault was active. */
 function calmMs(fromMs: Ms, toMs: Ms, faults: readonly FaultReport[]): Ms {
   let calm = 0;
   let atMs = fromMs;

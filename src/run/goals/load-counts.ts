@@ -18,7 +18,7 @@ export const rejections: readonly string[] = ['bad-request', 'too-large', 'refus
 /** Counts of a run's operations that show whether anything was tested. */
 export interface LoadCounts {
   readonly okDuringFaults: number;
-  /** The calls that began while a fault was in force, and that an application turned down. */
+  /** The calls that began while a fault was active, and that an application turned down. */
   readonly rejectedDuringFaults?: number;
   readonly okInSafety: number;
   /** The calls that the controls of an application made before the load, and that succeeded. They may use up all that it can give. */
@@ -34,18 +34,18 @@ export interface LoadCounts {
    * Default: true.
    */
   readonly canSee?: boolean;
-  /** For each kind of operation that was never carried out: the errors of those that began while no fault was in force. */
+  /** For each kind of operation that was never carried out: the errors of those that began while no fault was active. */
   readonly neverDone?: ReadonlyMap<string, readonly string[]>;
 }
 
 /**
- * Counts operations that began in the safety phase and succeeded, and those of them that began while at least one fault was in force. Also
+ * Counts operations that began in the safety phase and succeeded, and those of them that began while at least one fault was active. Also
  * counts changes, and values that clients saw, over the whole run.
  */
 export class LoadCounter implements LoadCounts {
   readonly #isReadOnly: (f: string, value: Json) => boolean;
   readonly #isLoad: (f: string) => boolean;
-  readonly #inForce = new Set<string>();
+  readonly #active = new Set<string>();
   readonly #ofSafety = new Set<number>();
   readonly #duringFault = new Set<number>();
   /** The invocation of each open operation, by process. A completion may have the answer in place of the argument. */
@@ -85,15 +85,15 @@ export class LoadCounter implements LoadCounts {
       if (event.f === 'phase') this.#isOutsideSafety = name !== 'safety';
       if (event.f === 'phase') this.#isSettingUp = name === 'set-up';
       if (event.f === 'phase' && name === 'convergence') this.#isHealed = true;
-      if (event.f === 'fault-begin') this.#inForce.add(String(id));
-      if (event.f === 'fault-end') this.#inForce.delete(String(id));
+      if (event.f === 'fault-begin') this.#active.add(String(id));
+      if (event.f === 'fault-end') this.#active.delete(String(id));
       return;
     }
     if (event.type === 'invoke') {
       this.#invocations.set(event.process, event);
       if (this.#isOutsideSafety) this.#ofSafety.delete(event.process);
       else this.#ofSafety.add(event.process);
-      if (this.#inForce.size > 0 && !this.#isOutsideSafety) this.#duringFault.add(event.process);
+      if (this.#active.size > 0 && !this.#isOutsideSafety) this.#duringFault.add(event.process);
       else this.#duringFault.delete(event.process);
       return;
     }

@@ -24,8 +24,8 @@ export function reachGoals(plan: Plan, faults: readonly FaultReport[], history: 
   if (limits.minOkDuringFaults === 0 || load.script !== undefined || isVaried || history.length === 0) return [];
   const reached = timesReached(history);
   if (reached === undefined) return [];
-  const inForce = faults.filter(({ state, ofCore }) => state === 'in-force' && ofCore !== true);
-  const untested = nodesForClients(system).filter((node) => isUntested(plan, node, reached.get(node) ?? [], inForce));
+  const active = faults.filter(({ state, ofCore }) => state === 'in-force' && ofCore !== true);
+  const untested = nodesForClients(system).filter((node) => isUntested(plan, node, reached.get(node) ?? [], active));
   const more = load.concurrency < system.nodes.length ? `use at least ${system.nodes.length} clients (concurrency), or ` : '';
   const text = {
     what: 'clients reach each replica during the faults',

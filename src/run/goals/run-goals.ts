@@ -36,7 +36,7 @@ export function runGoals(
   const script = requiredScriptOf(plan);
   const isServed = okCountOf(counts) > 0 && !unavailable;
   return [
-    ...inForceGoals(faults),
+    ...activeFaultGoals(faults),
     ...effectGoals(plan, counted),
     ...(script === undefined ? [loadGoal(counts)] : answerGoals(script, faults, history)),
     ...loadSizeGoals(plan, counts),
@@ -61,7 +61,7 @@ function countedFaults({ faults: steps, faultsDrawn, aims }: Plan, faults: reado
   return hasEffect ? ofLoad.filter(({ id, state }) => state !== 'idle' || !mayBeIdle.has(id)) : ofLoad;
 }
 
-function inForceGoals(faults: readonly FaultReport[]): Goal[] {
+function activeFaultGoals(faults: readonly FaultReport[]): Goal[] {
   if (faults.length === 0) return [];
   const lacks = faults
     .filter(({ state }) => state === 'missing')

@@ -104,7 +104,7 @@ describe('the core phase', () => {
     expect(holdMs({ ...simulatedPlan, system: { ...simulatedPlan.system, config: {} } }, raft)).toBe(3000);
   });
 
-  it('begins while faults are still in force, and sends no probe to a stopped node', () => {
+  it('begins while faults are still active, and sends no probe to a stopped node', () => {
     const faults: FaultStep[] = [
       { id: 'f1', kind: 'power-cut', target: 'all', when: { atMs: 2800 } },
       { id: 'f2', kind: 'partition', shape: 'halves', target: 'minority', when: { atMs: 2500 } },

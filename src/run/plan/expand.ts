@@ -99,7 +99,7 @@ export function faultSupport(system: ResolvedSystem, world: WorldName, settings:
 }
 
 /**
- * The requested faults of an entry that can never come into force. `fault`: zero-based index of the step, or of the name in the list to
+ * The requested faults of an entry that can never become active. `fault`: zero-based index of the step, or of the name in the list to
  * draw from.
  */
 export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: WorldName): (UnmetNeed & { readonly fault: number })[] {

@@ -232,7 +232,7 @@ describe('a vacuous run', () => {
     expect(coverage.okInSafety).toBe(1);
   });
 
-  it('counts what began while a fault was in force', () => {
+  it('counts what began while a fault was active', () => {
     const coverage = new LoadCounter(isRead);
     const client = (process: number, type: ClientEvent['type']): HistoryEvent => ({
       index: 0,

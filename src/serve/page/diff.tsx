@@ -74,7 +74,7 @@ function figures({ before, after, verdicts: [a, b] }: Comparison): VNode {
     y !== undefined && format(y),
     change(x, y),
   ];
-  const inForce = (verdict: ShownVerdict | undefined) => verdict?.faults.filter(({ state }) => state === 'in-force').length;
+  const activeCount = (verdict: ShownVerdict | undefined) => verdict?.faults.filter(({ state }) => state === 'in-force').length;
   const rows = [
     ['started', formatStart(before), formatStart(after)],
     ['outcome', <State state={statusOf(before)} />, <State state={statusOf(after)} />],
@@ -87,7 +87,7 @@ function figures({ before, after, verdicts: [a, b] }: Comparison): VNode {
     row('downtime', a?.downtimeMs, b?.downtimeMs, formatMs),
     row('longest time without an ok', a?.longestGapMs, b?.longestGapMs, formatMs),
     row('faults', a?.faults.length, b?.faults.length),
-    row('faults that took effect', inForce(a), inForce(b)),
+    row('faults that took effect', activeCount(a), activeCount(b)),
   ];
   const linkTo = (run: ListedRun) => <a href={runAddress(run)}>{`${run.plan}, seed ${run.seed}`}</a>;
   const columns: Column<ComponentChildren[]>[] = [

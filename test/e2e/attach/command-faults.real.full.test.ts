@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { runBuilt, startCli, until } from '../support/test-cli.ts';
 import { outage, runArguments, startAttachedStore } from './test-attached-store.ts';
 
-/** Starts a run whose only fault lasts for minutes. Resolves when it is in force. */
+/** Starts a run whose only fault lasts for minutes. Resolves when it is active. */
 async function duringLongOutage(keys: object = {}) {
   const store = await startAttachedStore();
   store.attachWith({ faults: { outage }, ...keys });
@@ -83,7 +83,7 @@ describe('a fault of commands', () => {
     const { cwd, attachWith } = await startAttachedStore();
     attachWith({ faults: { outage: { ...outage, end: 'true', within: '300ms' } } });
     const { code, stdout } = await runBuilt(cwd, ...runArguments);
-    expect([code, stdout]).toEqual([255, expect.stringContaining('may still be in force')]);
+    expect([code, stdout]).toEqual([255, expect.stringContaining('may still be active')]);
   });
 
   it('may start a server that outlives the run', async () => {

@@ -99,7 +99,7 @@ export async function countOwnKeys(lab: Lab): Promise<number> {
   return answer === undefined ? Number.NaN : Number(JSON.parse(answer).count ?? 0);
 }
 
-/** Runs `long.yaml`, a suite for etcd whose only fault affects n1 for minutes. Resolves when that is in force. */
+/** Runs `long.yaml`, a suite for etcd whose only fault affects n1 for minutes. Resolves when that is active. */
 export async function startLongFault(lab: Lab, folder: string, kind: BuiltInFault): Promise<ReturnType<typeof startInLab>> {
   const schedule = [{ kind, ...(kind === 'partition' && { shape: 'isolate' }), target: 'n1', at: '500ms', for: '5m' }];
   const suite = { name: 'long', system: 'etcd', workload: 'register', rate: 20, timeLimit: '6m', nemesis: { schedule } };

@@ -67,7 +67,7 @@ const kinds = Object.keys(faultKinds);
 const realKinds = kinds.filter((kind) => faultKinds[kind]?.simulatedOnly === undefined);
 const simulatedKinds = kinds.filter((kind) => !realKinds.includes(kind));
 
-it.for(realKinds)('%s is in force, and the server notices it', async (kind, { skip }) => {
+it.for(realKinds)('%s is active, and the server notices it', async (kind, { skip }) => {
   const testCase = cases[kind];
   assert(testCase !== undefined, `add ${kind} to the cases of this file`);
   const { step, revealedBy, shows, never = [] } = testCase;

@@ -1,6 +1,6 @@
 /**
  * Node's classes and settings exist once, and all simulated processes share them. What a process changes in them, like a method that a
- * tracing library wraps, is in force only during its own steps. Whatever remains is undone after the run.
+ * tracing library wraps, applies only during its own steps. Whatever remains is undone after the run.
  */
 import buffer from 'node:buffer';
 import { EventEmitter } from 'node:events';

@@ -46,7 +46,7 @@ function Row({ summary }: { readonly summary: FaultSummary }): VNode {
       </td>
       <td class="number">{times === 0 ? '' : formatCount(times)}</td>
       <td class="number">{formatCount(faultCount)}</td>
-      <td class="number">{formatCount(states.inForce)}</td>
+      <td class="number">{formatCount(states.active)}</td>
       <td class="number">{formatCount(states.idle + states.merged)}</td>
       <td class="number">{formatCount(states.missing)}</td>
       <td class="dim">{kinds}</td>

@@ -20,7 +20,7 @@ interface FaultsProps {
   readonly timeline: RefObject<HTMLElement | null>;
 }
 
-/** Every fault by its scenario, the proof of its effect, and the outcomes of operations while it was in force. */
+/** Every fault by its scenario, the proof of its effect, and the outcomes of operations while it was active. */
 export function Faults({ run, setView, timeline }: FaultsProps): VNode {
   const { faults } = run.data;
   const jump = (span: Span): void => showSpan({ run, setView, timeline }, span);

@@ -13,7 +13,7 @@ import {
 
 /** Measurements of the checker `performance` for one fault. */
 export interface FaultFigures {
-  /** The longest time without an `ok` while the fault was in force. */
+  /** The longest time without an `ok` while the fault was active. */
   readonly longestGapMs: number | undefined;
   /** Time from the end of the fault to the first successful write. */
   readonly recoveryMs: number | undefined;

@@ -60,7 +60,7 @@ function drawGrid(stage: Stage): void {
 }
 
 /**
- * Shades all panels below while a fault is in force, and hatches times in which the harness was late, because measured times are unreliable
+ * Shades all panels below while a fault is active, and hatches times in which the harness was late, because measured times are unreliable
  * there.
  */
 function drawBands(stage: Stage): void {
