@@ -93,7 +93,7 @@ async function measure({ seconds, ratePerSecond, recordsCalls }: Load & { readon
   const from = './system.yaml';
   const { systems, failures } = await openSystems([from]);
   if (failures.has(from)) throw failures.get(from);
-  const base = benchEntry({ nodes: 2, concurrency: 8, safetyMs: seconds * 1000 });
+  const base = benchEntry({ nodes: 2, concurrency: 8, timeLimitMs: seconds * 1000 });
   const entry: SuiteEntry = { ...base, nemesis: { kind: 'none' }, workload: { name: 'actions' }, load: { ...base.load, ratePerSecond } };
   const window = openWindow(seconds - WARM_UP_SECONDS);
   let memoryBytes = Number.NaN;

@@ -23,7 +23,7 @@ const LEADER_WITHIN_MS = 20_000;
 export async function measureDirect({ system: name = 'raft', nodes, seconds, concurrency, traced }) {
   const folder = mkdtempSync(join(results, '.bench-'));
   removeAtExit(folder);
-  const { plan, system, workload } = expandEntry(benchEntry({ system: name, nodes, concurrency, safetyMs: 0 }), 1);
+  const { plan, system, workload } = expandEntry(benchEntry({ system: name, nodes, concurrency, timeLimitMs: 0 }), 1);
   const running = [];
   try {
     const addresses = await { raft: startRaft, etcd: startEtcd }[name]({ plan, system, folder, traced, running });

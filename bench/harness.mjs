@@ -16,7 +16,7 @@ export async function measureHarness({ system, nodes, seconds, concurrency, worl
   removeAtExit(root);
   let removeListener = () => {};
   try {
-    const entry = benchEntry({ system, nodes, concurrency, safetyMs: (seconds + WARM_UP_SECONDS) * 1000 });
+    const entry = benchEntry({ system, nodes, concurrency, timeLimitMs: (seconds + WARM_UP_SECONDS) * 1000 });
     const verdict = await runLocally({
       ...expandEntry(
         { ...entry, limits: { minOkDuringFaults: 0, maxIdleFaults: 1 }, nemesis: { kind: 'schedule', steps: [partition] } },

@@ -1,12 +1,12 @@
 /** The load of every measurement: no faults, and the next operation as soon as the previous one is answered. */
-export function benchEntry({ system = 'raft', nodes, concurrency, safetyMs }) {
+export function benchEntry({ system = 'raft', nodes, concurrency, timeLimitMs }) {
   return {
     name: 'bench',
     description: 'No faults; as fast as answers come.',
     system: { name: system, nodes: Array.from({ length: nodes }, (_, i) => `n${i + 1}`), args: [], variants: {}, config: {} },
     workload: { name: 'kv' },
     load: { concurrency, ratePerSecond: 0 },
-    phases: { safetyMs },
+    phases: { safetyMs: timeLimitMs },
     nemesis: { kind: 'none' },
     limits: {},
     repeat: 1,

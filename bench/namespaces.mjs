@@ -34,15 +34,15 @@ export function measureCommand({ nodes, world }) {
     const options = [`--world=${world}`, `--nodes=${nodes}`, '--nemesis=none', '--time-limit=100ms', `--results=${root}`];
     await outputOf(process.execPath, [program, 'run', ...options], 'ignore');
     const lines = readFileSync(join(root, 'latest', 'history.jsonl'), 'utf8').split('\n');
-    const [setUp, safety] = lines.filter((line) => line.includes('"f":"phase"')).map((line) => JSON.parse(line));
-    return { ms: setUp.value.monotonicMs + (safety.time - setUp.time) / 1e6 - fromMs };
+    const [setUp, load] = lines.filter((line) => line.includes('"f":"phase"')).map((line) => JSON.parse(line));
+    return { ms: setUp.value.monotonicMs + (load.time - setUp.time) / 1e6 - fromMs };
   });
 }
 
 /** Milliseconds to open a cluster, with its network, and to start all its nodes. */
 function measureStart({ nodes, world }) {
   return inFolder(async (runFolder) => {
-    const { plan, system } = expandEntry(benchEntry({ nodes, concurrency: 1, safetyMs: 0 }), 1);
+    const { plan, system } = expandEntry(benchEntry({ nodes, concurrency: 1, timeLimitMs: 0 }), 1);
     const from = performance.now();
     const cluster = await promisify(createLocalCluster)({
       runId: `bench-${process.pid}`,

@@ -182,7 +182,7 @@ export interface PerformanceData {
   /** How many operations ended `ok` in each second: item i is [i s, i + 1 s). */
   readonly okPerSecond: readonly number[];
   readonly availability: {
-    /** The time in which clients sent operations: from the safety to the heal phase; without phases, from the first event to the last. */
+    /** The time in which clients sent operations: from the load to the heal phase; without phases, from the first event to the last. */
     readonly fromMs: Ms;
     readonly toMs: Ms;
     /** The longest time in this span without any `ok`; null if the span is empty. */
@@ -254,7 +254,7 @@ class NemesisRecord {
   #activeList: readonly string[] = [];
   #firstAtMs: Ms | undefined;
   #lastAtMs: Ms = 0;
-  #safetyAtMs: Ms | undefined;
+  #loadAtMs: Ms | undefined;
   #healAtMs: Ms | undefined;
   isTruncated = false;
 
@@ -298,7 +298,7 @@ class NemesisRecord {
 
   /** The time in which clients were asked to send operations. */
   loadSpan(): Span {
-    return { fromMs: this.#safetyAtMs ?? this.#firstAtMs ?? 0, toMs: this.#healAtMs ?? this.#lastAtMs };
+    return { fromMs: this.#loadAtMs ?? this.#firstAtMs ?? 0, toMs: this.#healAtMs ?? this.#lastAtMs };
   }
 
   /** In the order in which they began; a fault without a recorded end lasts until the last event. */
@@ -314,7 +314,7 @@ class NemesisRecord {
   }
 
   #phase(name: Json | undefined, atMs: Ms): void {
-    if (name === 'safety') this.#safetyAtMs ??= atMs;
+    if (name === 'safety') this.#loadAtMs ??= atMs;
     if (name === 'heal') this.#healAtMs ??= atMs;
   }
 

@@ -93,7 +93,7 @@ describe('performance', () => {
     ]);
   });
 
-  it('measures the longest time without a success between safety and heal, without the lag of the harness', () => {
+  it('measures the longest time without a success between the start of the load and the heal, without the lag of the harness', () => {
     const { availability } = measure([
       ...operation(1, 'get', 0, 1),
       nemesis(1000, 'phase', { name: 'safety' }),

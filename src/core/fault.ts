@@ -5,7 +5,7 @@ import type { BrokenLink } from './links.ts';
 import type { Endpoint, NodeId } from './operation.ts';
 import type { Ms } from './time.ts';
 
-/** When a step begins or ends. Times count from the start of the safety phase, or from the start of step `after`. */
+/** When a step begins or ends. Times count from the start of the load phase, or from the start of step `after`. */
 export type When =
   | { readonly atMs: Ms; readonly after?: string }
   | {

@@ -3,7 +3,7 @@ import type { FieldsOfKeys, gateKeys } from './suite-keys.ts';
 import type { Ms } from './time.ts';
 
 /**
- * What a gate measures in one run, during the load (the safety phase) only. Operations that overlap a time in which the harness itself was
+ * What a gate measures in one run, during the load phase only. Operations that overlap a time in which the harness itself was
  * late are left out, and counted as left out. About 1 % of operations hang on a fault for as long as it lasts, so latency during faults and
  * outside them are two figures. An operation is "outside" faults if it was never open while a fault was active, nor between the end of a
  * fault and the first successful write after it.

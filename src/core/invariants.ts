@@ -76,7 +76,7 @@ export function listingOf({ kind }: Pick<InvariantPlan, 'kind'>, answer: QueryAn
   return kind === 'once' && answer.control === undefined ? { count: answer.count, ids: answer.rows } : undefined;
 }
 
-/** How long a query waited for the effects of calls before the first fault. The event of the phase `safety` has these as `controls`. */
+/** How long a query waited for the effects of calls before the first fault. The event of the load phase has these as `controls`. */
 export type EffectTime = {
   readonly f: string;
   readonly waitedMs: Ms;

@@ -46,7 +46,10 @@ export interface Plan {
   readonly hasGoals?: true;
   /** The queries of the invariants are tested before they are believed. Absent in plans of earlier releases. */
   readonly hasControls?: true;
-  /** The result of `shrink`. If it has a script, the load outlasts `safetyMs` until all of it is sent. Absent in plans of earlier releases. */
+  /**
+   * The result of `shrink`. If it has a script, the load outlasts the time limit until all of it is sent. Absent in plans of earlier
+   * releases.
+   */
   readonly isShrunk?: true;
   /** A run that passes removes its traces and `events.log` once its report is written. Absent: every run keeps them. */
   readonly traces?: 'retain-on-failure';
@@ -88,7 +91,7 @@ export interface AimsPlan {
   readonly only?: ScenarioSelection;
   /** What `shrink` has kept of a run: each repeat has these scenarios in this order. The last one is that of `only`. */
   readonly turns?: readonly ScenarioTurn[];
-  /** For how long faults may be added after `safetyMs`. 0 if the user's time limit is short: goals are then not required. */
+  /** For how long faults may be added after the time limit. 0 if the user's time limit is short: goals are then not required. */
   readonly overtimeMs: Ms;
   /**
    * The ids of the plan's faults that a run has added. Their times only record when they began: a run of this plan begins them in the same
@@ -207,7 +210,7 @@ export const defaultSimulation: SimulationPlan = {
 export interface ScriptedOperation extends Operation {
   /** Client thread, from 0. */
   readonly client: number;
-  /** Since the start of the safety phase. The operation starts later if the client is still busy at that time. */
+  /** Since the start of the load phase. The operation starts later if the client is still busy at that time. */
   readonly atMs: Ms;
 }
 
@@ -272,9 +275,9 @@ export interface LoadPlan extends FieldsOfKeys<typeof loadKeys> {
   readonly staysAfterTimeout?: true;
   /** Some clients only read, and some wait for their writes (`src/run/clients/roles.ts`). Absent: all clients are alike. */
   readonly roles?: ClientRolesPlan;
-  /** The busy times, from the beginning of the safety phase, in order and without overlap. Only drawn operations follow them. */
+  /** The busy times, from the beginning of the load phase, in order and without overlap. Only drawn operations follow them. */
   readonly busy?: readonly (readonly [fromMs: Ms, toMs: Ms])[];
-  /** When the written keys are read back, from the beginning of the safety phase. `shrink` sets these times in place of the scenarios. */
+  /** When the written keys are read back, from the beginning of the load phase. `shrink` sets these times in place of the scenarios. */
   readonly readBacksAtMs?: readonly Ms[];
   /** The clients' operations one by one, in order of `atMs` for each client. If given, no operation is drawn. */
   readonly script?: readonly ScriptedOperation[];
@@ -316,7 +319,7 @@ export interface DirectedPlan {
  * phase, and links inside the core may be cut one way until it ends. The phase tests service: a majority that is up and connected must
  * elect, commit and answer, whatever the other nodes do or did before. Typical violations are a core that waits for a dead node, or
  * whose leader is deposed again and again by a node that cannot hear it. Faults that always heal never show these. The phase does not test
- * nodes that leave and come back; the safety phase does. After the liveness mode of TigerBeetle's simulator (2023), and Alfatafta et al.,
+ * nodes that leave and come back; the load phase does. After the liveness mode of TigerBeetle's simulator (2023), and Alfatafta et al.,
  * "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning" (2020).
  *
  * Each step is named after its target (`core-n4`, `core-n1-n2` for a cut), so the other names stay the same if one is removed from a plan.

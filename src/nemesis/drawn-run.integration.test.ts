@@ -3,7 +3,7 @@ import { type FaultReport, randomFaults } from '../core/index.ts';
 import { drawSchedule } from './schedules/test-requests.ts';
 import { lead, nodes, play } from './test-play.ts';
 
-const safetyMs = 120_000;
+const timeLimitMs = 120_000;
 const seedCount = 50;
 
 describe('drawn schedules, run completely', () => {
@@ -21,10 +21,10 @@ describe('drawn schedules, run completely', () => {
 
 /** Nodes write to their disks and send to each other every 50 ms; once the leader does not reach a majority, a node that does declares itself. */
 function playDrawn(seed: number): FaultReport[] {
-  const faults = drawSchedule({ seed, nodes, randomFaults: [...randomFaults.keys()], intervalMs: 4000, durationMs: 3000, safetyMs });
+  const faults = drawSchedule({ seed, nodes, randomFaults: [...randomFaults.keys()], intervalMs: 4000, durationMs: 3000, timeLimitMs });
   const { world, nemesis, heal, failures } = play(faults, () => {}, seed);
   let term = 0;
-  for (let ms = 0; ms < safetyMs; ms += 50) {
+  for (let ms = 0; ms < timeLimitMs; ms += 50) {
     world.runUntil(ms);
     const up = nodes.filter((node) => world.cluster.state(node) === 'up');
     for (const node of up) world.write(node);

@@ -374,8 +374,8 @@ export class Executor {
 
   *#atFullSpeed(ms: Ms, operationsMax: number): Task<number> {
     const { nemesis, view } = this.#options;
-    const countBefore = view.counts.okInSafety;
-    const okCount = (): number => view.counts.okInSafety - countBefore;
+    const countBefore = view.counts.okInLoad;
+    const okCount = (): number => view.counts.okInLoad - countBefore;
     nemesis.loadGate.isAtFullSpeed = true;
     yield* this.#waitFor(() => okCount() >= operationsMax, { ms });
     nemesis.loadGate.isAtFullSpeed = false;

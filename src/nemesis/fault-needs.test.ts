@@ -32,7 +32,7 @@ describe('faults drawn for a minimal system', () => {
     const wrong: string[] = [];
     for (let seed = 1; seed <= 1000; seed += 1) {
       const nodes = Array.from({ length: 3 + (seed % 5) }, (_node, i) => `n${i + 1}`);
-      const steps = drawSchedule({ seed, nodes, randomFaults: drawn, intervalMs: 500, durationMs: 300, safetyMs: 33_000, support });
+      const steps = drawSchedule({ seed, nodes, randomFaults: drawn, intervalMs: 500, durationMs: 300, timeLimitMs: 33_000, support });
       if (steps.length < drawn.length) wrong.push(`seed ${seed} has only ${steps.length} steps`);
       for (const step of steps) {
         const text = JSON.stringify(step);
@@ -65,7 +65,7 @@ describe('faults drawn for a minimal system', () => {
       nodes: ['n1', 'n2', 'n3'],
       intervalMs: 500,
       durationMs: 300,
-      safetyMs: 9000,
+      timeLimitMs: 9000,
       support: supportOf(resolved(plain), processes),
     };
     for (const [name, instead] of [
@@ -207,7 +207,7 @@ describe('a reset', () => {
   });
 
   it.each(['reset', 'resets'])('is drawn by %s with both endings, but only for real processes', (name) => {
-    const request = { seed: 1, nodes: ['n1', 'n2'], randomFaults: [name], intervalMs: 500, durationMs: 300, safetyMs: 30_000 };
+    const request = { seed: 1, nodes: ['n1', 'n2'], randomFaults: [name], intervalMs: 500, durationMs: 300, timeLimitMs: 30_000 };
     const endings = (support: FaultSupport) => new Set(drawSchedule({ ...request, support }).map((step) => 'orderly' in step));
     expect(endings(real)).toEqual(new Set([true, false]));
     expect(endings(inSimulation(whole))).toEqual(new Set([false]));

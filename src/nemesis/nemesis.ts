@@ -59,7 +59,7 @@ export interface NemesisOptions {
 
 /** The executor's hold on a cluster: it resolves, applies, undoes and proves single steps, and chooses none. It uses no promises, and no time but the cluster's. */
 export interface Nemesis {
-  /** Arms these steps of the plan. Called once, at time zero: the beginning of the safety phase. */
+  /** Arms these steps of the plan. Called once, at time zero: the beginning of the load phase. */
   begin(scheduled: readonly FaultStep[]): void;
   /** Begins one more step now, and calls `done` when it is over. Only between `begin` and the next phase. */
   add(step: FaultStep, done: () => void, scenario?: string): Pick<Step, 'state' | 'report' | 'end'>;

@@ -7,7 +7,7 @@ export interface RunView {
   readonly system: ResolvedSystem;
   readonly activity: NodeActivity;
   readonly replicas: ReplicaView;
-  readonly counts: { readonly okDuringFaults: number; readonly okInSafety: number };
+  readonly counts: { readonly okDuringFaults: number; readonly okInLoad: number };
   /** The names of the services that promise to replace their leader. */
   readonly clusters: readonly string[];
   /** As in `FullScenarioView`. */

@@ -111,7 +111,7 @@ export class ScriptedRun {
       clusters: plan.aims?.hasFailovers === true ? services.flatMap(({ name, hasLeader }) => (hasLeader ? name : [])) : [],
       isStuck: () => false,
       replicas: new ReplicaReports(),
-      counts: { okDuringFaults: 100, okInSafety: 100 },
+      counts: { okDuringFaults: 100, okInLoad: 100 },
       elapsedMs: () => this.nowMs,
       services: () => services,
       links: () => (setting.links ?? []).map((each) => ({ ...each, useCount: 1 + Math.floor(this.nowMs / each.gapMs) })),

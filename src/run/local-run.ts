@@ -354,7 +354,7 @@ class LocalRun {
     }
   }
 
-  /** Measures from the beginning of the safety phase, when the load begins, to the beginning of the next phase. */
+  /** Measures from the beginning of the load phase, when the load begins, to the beginning of the next phase. */
   #measureLoad({ process: by, f, value }: HistoryEvent): void {
     if (by !== 'nemesis' || f !== 'phase') return;
     this.#cpu ??= this.#measuringCpu?.();

@@ -22,7 +22,7 @@ function* outcomes(workload: string, system: string, bug?: string, systems = bui
     // Little may succeed in a short run that has power cuts of all nodes.
     limits: { minOkDuringFaults: 0 },
   } as const;
-  const runner = new SeedRunner({ entries: [entry], strategy: 'swarm', fixed: { keepSuite: true, safetyMs: 4000 } }, systems);
+  const runner = new SeedRunner({ entries: [entry], strategy: 'swarm', fixed: { keepSuite: true, timeLimitMs: 4000 } }, systems);
   for (const seed of seeds) {
     const { run } = runner.run({ seed, entry: 0 });
     const isExcused = run.outcome === 'inconclusive' && JSON.stringify(run).includes('of unknown outcome may have taken');

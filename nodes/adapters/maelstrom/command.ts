@@ -89,7 +89,7 @@ function plan(context: TestContext): TestPlan {
   const workload = options.choice('workload', workloadNames);
   const nodes = nodesOf(options);
   const latencyMs = options.whole('latency', 0, LATENCY_MAX_MS);
-  const safetyMs = options.milliseconds('time-limit');
+  const timeLimitMs = options.milliseconds('time-limit');
   const ratePerSecond = options.number('rate', 0, RATE_MAX);
   const concurrency = concurrencyOf(options, nodes.length);
   const maxWritesPerKey = Math.min(WRITES_MAX, options.whole('max-writes-per-key', 1, Number.MAX_VALUE, 'a whole number from 1'));
@@ -123,7 +123,7 @@ function plan(context: TestContext): TestPlan {
     },
     phases: {
       readyTimeoutMs: Math.max(INIT_TIMEOUT_MS, START_MS * nodes.length),
-      safetyMs,
+      safetyMs: timeLimitMs,
       finalReadsMs: withFinalReads.includes(workload) ? FINAL_READS_MS : 0,
     },
     faults: unroll(
@@ -132,7 +132,7 @@ function plan(context: TestContext): TestPlan {
         seed,
         nodes,
         intervalMs: options.milliseconds('nemesis-interval'),
-        safetyMs,
+        timeLimitMs,
         warn,
       }),
     ),

@@ -23,7 +23,7 @@ export interface NemesisRequest {
   readonly nodes: readonly NodeId[];
   /** The mean time from the start of a fault to its end, and from there to the next one. */
   readonly intervalMs: Ms;
-  readonly safetyMs: Ms;
+  readonly timeLimitMs: Ms;
   warn(message: string): void;
 }
 
@@ -34,11 +34,11 @@ export const alternatingFaults: Schedule<NemesisRequest> = {
     'Injects one fault at a time, with as much time without faults as with them. A run of ' +
     '`faultline maelstrom test` has this with `--nemesis`.',
   *run(request: NemesisRequest): Script {
-    const { seed, nodes, safetyMs } = request;
+    const { seed, nodes, timeLimitMs } = request;
     const chosen = request.names.flatMap((name) => randomFaultNamed(name, request) ?? []);
     if (chosen.length === 0) return;
     // A time is at most 1.5 times its mean, so the first round ends while there is still load.
-    const meanMs = Math.min(request.intervalMs, safetyMs / (3 * chosen.length));
+    const meanMs = Math.min(request.intervalMs, timeLimitMs / (3 * chosen.length));
     const drawMs = (what: string, id: string): Ms => Math.ceil(meanMs * (0.5 + drawUnit(seed, what, id)));
     let nowMs: Ms = Math.ceil(drawMs('start', '') / 2);
     let count = 0;
@@ -46,10 +46,10 @@ export const alternatingFaults: Schedule<NemesisRequest> = {
     for (let round = 0; ; round += 1) {
       for (const randomFault of drawOrder(chosen, seed, 'round', round)) {
         // A fault that begins just before the end might not take effect.
-        if (nowMs + meanMs / 4 > safetyMs || count === drawnFaultsMax) return;
+        if (nowMs + meanMs / 4 > timeLimitMs || count === drawnFaultsMax) return;
         count += 1;
         const id = `f${count}`;
-        const forMs = Math.min(drawMs('duration', id), safetyMs - nowMs);
+        const forMs = Math.min(drawMs('duration', id), timeLimitMs - nowMs);
         const drawn = randomFault.draw(seed, id, nodes, false);
         const isFirstPartition = round === 0 && randomFault === partition;
         const spec = isFirstPartition ? withoutRing(drawn, seed, id, nodes) : drawn;

@@ -36,7 +36,7 @@ function maxDelayMs({ operationsPerRound = 1 }: Timing, { attemptTimeoutMs, conc
   return attemptTimeoutMs / (4 * roundTrips);
 }
 
-/** Estimated number of heartbeats and their answers in the safety phase. Replication adds some messages, outages remove some. */
+/** Estimated number of heartbeats and their answers in the load phase. Replication adds some messages, outages remove some. */
 function messagesExpected(nodeCount: number, timing: Timing, { safetyMs }: Plan['phases']): number {
   return Math.max(10, Math.round((2 * (nodeCount - 1) * safetyMs) / timing.roundMs));
 }

@@ -24,8 +24,8 @@ it('about a third of the default plans consist of sequences', () => {
   expect(length).toBeLessThan(30);
 });
 
-it.each([1500, 30_000])('sequences fit into a phase of %i ms', (safetyMs) => {
-  const plans = plansWith({ safetyMs }).filter(hasSequences).slice(0, 10);
+it.each([1500, 30_000])('sequences fit into a phase of %i ms', (timeLimitMs) => {
+  const plans = plansWith({ timeLimitMs }).filter(hasSequences).slice(0, 10);
   expect(plans.length).toBeGreaterThan(0);
   for (const plan of plans) expectSound(plan);
 });
@@ -50,7 +50,7 @@ it('a system without faults of its own gets sequences too', () => {
 });
 
 it('messages set off most of the faults that wait for them, before their time is over', () => {
-  const expansions = seeds.map((seed) => drawPlan(testEntry, seed, 'swarm', { nodeCount: 3, safetyMs: 4000 }));
+  const expansions = seeds.map((seed) => drawPlan(testEntry, seed, 'swarm', { nodeCount: 3, timeLimitMs: 4000 }));
   const isEarly = expansions
     .filter(({ plan }) => hasSequences(plan))
     .slice(0, 5)

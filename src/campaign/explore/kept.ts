@@ -6,7 +6,7 @@ import type { Overrides } from '../../run/index.ts';
 import type { OpenKey, SuiteEntry } from '../../suite/index.ts';
 
 /** What the user has fixed. `randomFaults`: the faults to draw from; undefined: all faults. */
-export type Fixed = Pick<Overrides, 'workload' | 'randomFaults' | 'nodeCount' | 'concurrency' | 'ratePerSecond' | 'safetyMs'> & {
+export type Fixed = Pick<Overrides, 'workload' | 'randomFaults' | 'nodeCount' | 'concurrency' | 'ratePerSecond' | 'timeLimitMs'> & {
   /** The entry is from the user's own suite: its settings are kept too, and only settings that it leaves open are drawn. */
   readonly keepSuite?: boolean;
   /** The plans also fit real processes: they have no fault that only the simulation has. */
@@ -28,7 +28,7 @@ export interface Kept {
 }
 
 export function keptOf(entry: SuiteEntry, fixed: Fixed): Kept {
-  const { workload, nodeCount, concurrency, ratePerSecond, safetyMs, isMovable = false } = fixed;
+  const { workload, nodeCount, concurrency, ratePerSecond, timeLimitMs, isMovable = false } = fixed;
   const stated = fixed.keepSuite === true ? withoutDefaults(entry) : undefined;
   return {
     nodes:
@@ -42,7 +42,7 @@ export function keptOf(entry: SuiteEntry, fixed: Fixed): Kept {
       ...stated?.load,
       ...defined({ concurrency, ratePerSecond }),
     },
-    phases: { ...stated?.phases, ...defined({ safetyMs }) },
+    phases: { ...stated?.phases, ...defined({ safetyMs: timeLimitMs }) },
     limits: stated?.limits ?? {},
     faults: keptFaults(entry, stated, fixed.randomFaults),
     isMovable,

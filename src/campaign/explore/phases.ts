@@ -3,21 +3,21 @@
 import type { LoadPlan, Ms, PhasesPlan, Timing } from '../../core/index.ts';
 import { drawFromTable } from '../../nemesis/index.ts';
 
-const safetyMinMs: Ms = 4000;
-const safetyLengths: readonly Ms[] = [safetyMinMs, 5000, 6000, 8000, 10_000];
+const timeLimitMinMs: Ms = 4000;
+const timeLimitsMs: readonly Ms[] = [timeLimitMinMs, 5000, 6000, 8000, 10_000];
 /** The CPU time of a run grows with its rounds of messages. Two short runs with different settings reach more than a long one. */
-const roundsInSafetyMax = 250;
-/** The safety phase lasts for at least this many of the longest failovers, so that one failover cannot fill it. */
-const failoversInSafety = 8;
+const roundsInLoadMax = 250;
+/** The load phase lasts for at least this many of the longest failovers, so that one failover cannot fill it. */
+const failoversInLoad = 8;
 
 /** The required share of the operations that could succeed while faults are at work. `okMin` and `okMax` limit the result. */
 const okShare = 0.03;
 const okMin = 5;
 const okMax = 20;
 
-export function drawSafetyMs(seed: number, timing: Timing): Ms {
-  const drawnMs = Math.min(drawFromTable(seed, 'safety', safetyLengths), Math.max(safetyMinMs, roundsInSafetyMax * timing.roundMs));
-  return Math.max(drawnMs, Math.ceil((failoversInSafety * timing.failoverMs[1]) / 500) * 500);
+export function drawTimeLimitMs(seed: number, timing: Timing): Ms {
+  const drawnMs = Math.min(drawFromTable(seed, 'safety', timeLimitsMs), Math.max(timeLimitMinMs, roundsInLoadMax * timing.roundMs));
+  return Math.max(drawnMs, Math.ceil((failoversInLoad * timing.failoverMs[1]) / 500) * 500);
 }
 
 /** Long, because idle virtual time costs nothing, and a skipped read shows nothing. */

@@ -24,7 +24,7 @@ import { drawLoad, drawOther, drawWorkload, startIfKnown, withBusyTimes, withEno
 import { drawPriorities } from './draw-priorities.ts';
 import { drawSimulation } from './draw-simulation.ts';
 import type { Kept } from './kept.ts';
-import { boundsOf, drawSafetyMs, okDemanded } from './phases.ts';
+import { boundsOf, drawTimeLimitMs, okDemanded } from './phases.ts';
 import { randomPlan } from './random-plan.ts';
 
 export function swarmPlan(
@@ -58,7 +58,7 @@ export function swarmPlan(
     nodes,
     kept: kept.faults,
     timing,
-    safetyMs: phases.safetyMs,
+    timeLimitMs: phases.safetyMs,
     operationTimeoutMs: plan.load.operationTimeoutMs,
     calmNetwork: strategy === 'pct',
     support,
@@ -133,7 +133,7 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
     system: { ...entry.system, nodes, variants: variantsFor(entry.system.variants, entry.system.nodes, nodes), config },
     workload: { ...drawWorkload(seed, workload, kept.workload), ...keySharing(workload, kept.workload, entry.hasOldBaseline) },
     load: drawLoad(seed, timing, workload, { ...rateOf(entry, world), ...kept.load }),
-    phases: byHand ? entry.phases : { ...entry.phases, safetyMs: kept.phases.safetyMs ?? drawSafetyMs(seed, timing) },
+    phases: byHand ? entry.phases : { ...entry.phases, safetyMs: kept.phases.safetyMs ?? drawTimeLimitMs(seed, timing) },
     // Random faults are drawn separately, for the new cluster.
     nemesis: byHand ? entry.nemesis : { kind: 'none' },
   };

@@ -8,7 +8,7 @@ const measure = (history: TestHistory, faults = [faultReport('f1'), faultReport(
 const load = () => new TestHistory().phase(0, 'set-up').phase(1000, 'safety').phase(10_000, 'heal');
 
 describe('the figures of a run', () => {
-  it('are measured in the safety phase only', () => {
+  it('are measured in the load phase only', () => {
     const history = load().operation('put', 500, 900).operation('put', 2000, 2010).operation('get', 11_000, 14_000);
     expect(measure(history)).toMatchObject({ okCount: 1, p99Ms: 10 });
   });

@@ -37,7 +37,7 @@ export async function reduceRealPlan(search: Search, timing: Timing, withRoles: 
 }
 
 /**
- * When the last event of the finding happened, since the start of the safety phase. Infinite if the finding names none. A query only shows
+ * When the last event of the finding happened, since the start of the load phase. Infinite if the finding names none. A query only shows
  * what actions have left behind, so there the time is a little after the last action, whose work a fault may still have affected.
  */
 function findingAtMs({ best, trial: { finding, history } }: Search): Ms {

@@ -139,7 +139,7 @@ function endingAt(plan: Plan, endMs: number): Plan {
   return withPhases(withScript(plan, script), { safetyMs: Math.min(plan.phases.safetyMs, Math.ceil(endMs) + 1) });
 }
 
-/** Finds the earliest end of the safety phase by bisection. If failures are not monotone in it, later rounds find more. */
+/** Finds the earliest end of the load phase by bisection. If failures are not monotone in it, later rounds find more. */
 async function bisectEnd(search: Search): Promise<void> {
   let low = 0;
   while (!search.stopped && search.best.phases.safetyMs - low > Math.max(50, search.best.phases.safetyMs / 10)) {

@@ -16,6 +16,6 @@ it.each([
   ['no more of them', reportsOf('idle', 'idle', 'idle'), true],
 ])('lets a shrunk plan have %s', (_, later, isOpen) => {
   const plan = withoutMissingFaults({ ...smallPlan, faults: steps }, reportsOf('idle', 'idle', 'in-force'), timelineOf([]));
-  const goals = runGoals(plan, later, { okInSafety: 9, okDuringFaults: 9, okChanges: 9, sights: 9 });
+  const goals = runGoals(plan, later, { okInLoad: 9, okDuringFaults: 9, okChanges: 9, sights: 9 });
   expect(openGoals(goals).some(({ test }) => test === 'effects of faults')).toBe(isOpen);
 });

@@ -216,7 +216,7 @@ function faultCount({ faults, core, aims }: Plan, history: readonly HistoryEvent
   return faults.length + (core === undefined ? 0 : core.stops.length + core.cuts.length);
 }
 
-/** When one step of the schedule began and ended, since the start of the safety phase. */
+/** When one step of the schedule began and ended, since the start of the load phase. */
 interface StepTimes {
   readonly beganMs: Ms;
   readonly endedMs?: Ms;
@@ -224,11 +224,11 @@ interface StepTimes {
   readonly target: readonly string[];
 }
 
-/** Times from a run's history. All count from the start of the safety phase. */
+/** Times from a run's history. All count from the start of the load phase. */
 export interface Timeline {
   /** Keyed by id. A step that never began is missing. */
   readonly steps: ReadonlyMap<string, StepTimes>;
-  /** Times of client operations in the safety phase; 0 if there are none. */
+  /** Times of client operations in the load phase; 0 if there are none. */
   readonly lastInvokedMs: Ms;
   readonly lastCompletedMs: Ms;
   /** Time of the last start or end of a fault before the heal. */
@@ -237,8 +237,8 @@ export interface Timeline {
 }
 
 export function timelineOf(history: readonly HistoryEvent[]): Timeline {
-  const safety = history.find((event) => phaseOf(event) === 'safety');
-  const zero = safety?.time ?? 0;
+  const loadStart = history.find((event) => phaseOf(event) === 'safety');
+  const zero = loadStart?.time ?? 0;
   const since = (event: HistoryEvent): Ms => roundMs((event.time - zero) / 1e6);
   const steps = new Map<string, StepTimes>();
   let phase: PhaseName = 'set-up';

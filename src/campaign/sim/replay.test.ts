@@ -6,7 +6,7 @@ import { movePlan, replayRun } from './replay.ts';
 import { SeedRunner } from './seed-runner.ts';
 import { smallEntry } from './test-seeds.ts';
 
-const { plan } = new SeedRunner({ entries: [smallEntry('stale-read')], strategy: 'swarm', fixed: { safetyMs: 1500 } }).expand({
+const { plan } = new SeedRunner({ entries: [smallEntry('stale-read')], strategy: 'swarm', fixed: { timeLimitMs: 1500 } }).expand({
   seed: 5,
   entry: 0,
 });

@@ -9,7 +9,7 @@ const root = mkdtempSync(join(tmpdir(), 'faultline-sim-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 describe('a failing run that is repeated to keep it', () => {
-  const runner = new SeedRunner({ entries: [smallEntry()], strategy: 'swarm', fixed: { safetyMs: 1000 } });
+  const runner = new SeedRunner({ entries: [smallEntry()], strategy: 'swarm', fixed: { timeLimitMs: 1000 } });
   const job = { seed: 3, entry: 0 };
   const { run } = runner.run(job);
 

@@ -349,7 +349,7 @@ function expanderOf(suite: string | undefined, flags: RunFlags, world: WorldName
     if (upgradeTo === undefined) return drawn;
     const { plan } = drawn;
     const { nodes } = plan.system;
-    const script = upgrade.run({ seed, nodes, safetyMs: plan.phases.safetyMs, binary: upgradeTo });
+    const script = upgrade.run({ seed, nodes, timeLimitMs: plan.phases.safetyMs, binary: upgradeTo });
     return resolvePlan({ ...plan, faults: [...plan.faults, ...unroll(script)] }, systems);
   };
 }

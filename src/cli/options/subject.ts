@@ -180,10 +180,10 @@ function withAttachment(opened: OpenedSystems, attachment: Attachment | undefine
 
 /** What the user has fixed, with options or in a suite; it is never drawn. All settings of the built-in suite may be drawn. */
 export function fixedBy(suite: string | undefined, flags: SubjectFlags): Fixed {
-  const { workload, randomFaults: faults, nodeCount, concurrency, ratePerSecond, safetyMs } = overridesOf(flags, undefined);
+  const { workload, randomFaults: faults, nodeCount, concurrency, ratePerSecond, timeLimitMs } = overridesOf(flags, undefined);
   return {
     ...(suite === undefined ? {} : { keepSuite: true }),
-    ...defined({ workload, randomFaults: faults, nodeCount, concurrency, ratePerSecond, safetyMs }),
+    ...defined({ workload, randomFaults: faults, nodeCount, concurrency, ratePerSecond, timeLimitMs }),
   };
 }
 
@@ -264,7 +264,7 @@ function overridesOf(flags: SubjectFlags, system: SystemRef | undefined): Overri
     ...defined({ consistency, isolation }),
     ...(flags.nemesis === undefined ? {} : { randomFaults: flags.nemesis === 'none' ? [] : splitList(flags.nemesis) }),
     ...defined({ nodeCount: nodes, concurrency, ratePerSecond: rate }),
-    ...(flags.timeLimit === undefined ? {} : { safetyMs: parsePositiveDuration(flags.timeLimit, '--time-limit') }),
+    ...(flags.timeLimit === undefined ? {} : { timeLimitMs: parsePositiveDuration(flags.timeLimit, '--time-limit') }),
     ...(flags.checkers === undefined ? {} : { checkers: splitList(flags.checkers) }),
   };
 }

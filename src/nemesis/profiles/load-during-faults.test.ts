@@ -9,7 +9,7 @@ it.each([
   [50, 4],
   [51, 0],
 ])('if ten operations meet each pause and %i are wanted, repeats it %i times', (wantedCount, repeatCount) => {
-  const counts = { okDuringFaults: 0, okInSafety: 0 };
+  const counts = { okDuringFaults: 0, okInLoad: 0 };
   const react = () => {
     counts.okDuringFaults += 10;
     return undefined;

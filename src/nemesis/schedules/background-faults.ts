@@ -39,7 +39,7 @@ export const backgroundFaults: Schedule<Wrapping<SwarmRequest>> = {
 };
 
 function drawBackground(foreground: readonly FaultStep[], request: SwarmRequest): FaultStep[] {
-  const { nodes, timing, safetyMs, support } = request;
+  const { nodes, timing, timeLimitMs, support } = request;
   // With the same seed, both schedules would choose the same victims at the same times.
   const seed = draw32(request.seed, 'swarm', 'background', 'seed');
   const reseeded: SwarmRequest = { ...request, seed };
@@ -56,14 +56,14 @@ function drawBackground(foreground: readonly FaultStep[], request: SwarmRequest)
   });
   const count = drawFromTable(seed, 'count', backgroundCounts);
   const factor = takesOneMore ? 1 : drawFromTable(seed, 'duration', durationFactors);
-  const durationMs = boundedDurationMs(timing.failoverMs[1] * factor, safetyMs);
+  const durationMs = boundedDurationMs(timing.failoverMs[1] * factor, timeLimitMs);
   const script = randomSchedule.run({
     seed,
     nodes,
     randomFaults: candidates.slice(0, count).map(({ name }) => name),
     intervalMs: durationMs,
     durationMs,
-    safetyMs,
+    timeLimitMs,
     support,
   });
   return unroll(script).map((step) => varyFault(onSameByzantineNodes(step, request), reseeded));

@@ -22,5 +22,5 @@ it('fills the phase exactly, with consecutive ids', () => {
 
 it('has no faults on real processes, or if no sequence fits', () => {
   expect(draw({ support: { ...raftSupport, isSimulated: false } })).toEqual([]);
-  expect(draw({ safetyMs: 1000 })).toEqual([]);
+  expect(draw({ timeLimitMs: 1000 })).toEqual([]);
 });

@@ -36,8 +36,8 @@ export const faultSequences: Schedule<SwarmRequest> = {
     if (!hasSequences(request)) return;
     const randomFaults = rankRandomFaults(request).map(({ name }) => name);
     if (!neededFaults.every((name) => randomFaults.includes(name))) return;
-    const { seed, nodes, timing, support, safetyMs } = request;
-    const atMs = Math.min(timing.failoverMs[1], Math.round(safetyMs / 10));
+    const { seed, nodes, timing, support, timeLimitMs } = request;
+    const atMs = Math.min(timing.failoverMs[1], Math.round(timeLimitMs / 10));
     const late = unroll(lateMessages.run({ ...request, atMs }));
     const long = inOrder([...late, ...drawOtherSettings(atMs, randomFaults, request)]);
     const first: SequenceRequest = {
@@ -50,10 +50,10 @@ export const faultSequences: Schedule<SwarmRequest> = {
       atMs,
       firstNumber: long.length + 1,
     };
-    const steps = unroll(oneAfterAnother(first, safetyMs));
+    const steps = unroll(oneAfterAnother(first, timeLimitMs));
     if (steps.length === 0) return;
     yield* fromSteps(long);
-    yield* fromSteps(withLastProlonged(steps, safetyMs));
+    yield* fromSteps(withLastProlonged(steps, timeLimitMs));
   },
 };
 
@@ -77,13 +77,13 @@ function hasSequences({ seed, nodes, kept, calmNetwork, support }: SwarmRequest)
 const otherSettingsChoices = [true, false, false, false, false, false];
 
 function drawOtherSettings(atMs: Ms, randomFaults: readonly string[], request: SwarmRequest): FaultStep[] {
-  const { seed, safetyMs, support } = request;
+  const { seed, timeLimitMs, support } = request;
   const kinds = Object.entries(support.faults).flatMap(([kind, { begin }]) =>
     randomFaults.includes(kind) && 'restartWith' in begin ? [kind] : [],
   );
   if (kinds.length === 0 || !drawFromTable(seed, 'other settings', otherSettingsChoices)) return [];
   const kind = drawFromTable(seed, 'other settings kind', kinds);
-  const forMs = Math.ceil(safetyMs * longEndShare) - atMs;
+  const forMs = Math.ceil(timeLimitMs * longEndShare) - atMs;
   return [{ id: 'settings', kind, target: 'majority', when: { atMs }, forMs } as FaultStep];
 }
 

@@ -94,11 +94,11 @@ function sample(randomFault: RandomFault, { seed, nodes }: SwarmRequest): FaultS
 }
 
 function drawSteps({ faults, stretch }: Attempt, request: SwarmRequest): FaultStep[] {
-  const { seed, nodes, safetyMs, support } = request;
+  const { seed, nodes, timeLimitMs, support } = request;
   const target = drawFixedTarget(request);
   const pace = drawPace(request, stretch, target !== undefined);
   const randomFaults = faults.map(({ name }) => name);
-  const schedule: ScheduleRequest = { seed, nodes, randomFaults, safetyMs, support, ...pace };
+  const schedule: ScheduleRequest = { seed, nodes, randomFaults, timeLimitMs, support, ...pace };
   return unroll(randomSchedule.run(schedule)).map((drawn) => {
     const step = varyFault(drawn, request);
     if (target === undefined || !takesAnyOneNode(step, support.faults)) return step;
@@ -133,10 +133,10 @@ interface Pace {
 }
 
 function drawPace(request: SwarmRequest, stretch: number, isRapid: boolean): Pace {
-  const { seed, kept, timing, safetyMs, calmNetwork } = request;
+  const { seed, kept, timing, timeLimitMs, calmNetwork } = request;
   const factor = drawFromTable(seed, 'duration', isRapid ? rapidDurationFactors : durationFactors);
   const preferredMs = timing.failoverMs[1] * factor * (calmNetwork ? 0.5 : 1);
-  const drawnMs = boundedDurationMs(preferredMs, safetyMs, stretch);
+  const drawnMs = boundedDurationMs(preferredMs, timeLimitMs, stretch);
   const durationMs = kept.durationMs ?? Math.min(drawnMs, kept.intervalMs ?? drawnMs);
   // A suite that states the interval may also have limits for the recovery between faults.
   if (kept.intervalMs !== undefined) return { durationMs, intervalMs: kept.intervalMs };

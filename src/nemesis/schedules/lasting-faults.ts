@@ -29,7 +29,7 @@ export const lastingFaults: Schedule<Wrapping<SwarmRequest>> = {
   description:
     'Keeps up to a minority of the nodes down, partitioned or removed until the faults end. Up ' +
     'to a third of the runs with `fault-subset` have this, unless the suite fixes the pace.',
-  *run({ script, seed, nodes, safetyMs, support }: Wrapping<SwarmRequest>): Script {
+  *run({ script, seed, nodes, timeLimitMs, support }: Wrapping<SwarmRequest>): Script {
     if (!drawItem(lastingChoices, seed, 'lasting')) return yield* script;
     const steps = unroll(script);
     const damaged = damagedBy(steps);
@@ -42,7 +42,7 @@ export const lastingFaults: Schedule<Wrapping<SwarmRequest>> = {
       if (!lasting.includes(step)) return step;
       const stop = stops[lasting.indexOf(step)];
       const aimed = stop === undefined ? step : aimedAt(step, [stop.node], support.faults);
-      return { ...aimed, forMs: safetyMs - startOf(step) };
+      return { ...aimed, forMs: timeLimitMs - startOf(step) };
     });
     yield* fromSteps(prolonged);
   },

@@ -27,8 +27,8 @@ export const lateMessages: Schedule<LateMessagesRequest> = {
     'the swarm runs have this if the system names its message types, unless the suite fixes the ' +
     'faults or their pace.',
   *run(request: LateMessagesRequest): Script {
-    const { seed, nodes, kept, timing, atMs, safetyMs, calmNetwork, support } = request;
-    const endMs = safetyMs * longEndShare;
+    const { seed, nodes, kept, timing, atMs, timeLimitMs, calmNetwork, support } = request;
+    const endMs = timeLimitMs * longEndShare;
     if (kept.every || calmNetwork || nodes.length < 2 || atMs >= endMs) return;
     if (!isPossible('reorder', request) || support.messageTypes.length === 0) return;
     if (!drawFromTable(seed, 'late types', lateTypesChoices)) return;

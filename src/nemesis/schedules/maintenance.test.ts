@@ -12,7 +12,7 @@ const nodes = ['n1', 'n2', 'n3'];
 const support = supportOf(resolved(etcd), { can: () => true, separateDisks: () => true });
 
 function draw(seed: number, randomFaults: string[], isSimulated = false) {
-  const request = { seed, nodes, randomFaults, intervalMs: 2000, durationMs: 1000, safetyMs: 120_000, support };
+  const request = { seed, nodes, randomFaults, intervalMs: 2000, durationMs: 1000, timeLimitMs: 120_000, support };
   const plain = drawSchedule(request);
   const wrapping = { ...request, script: fromSteps(plain), support: { ...support, isSimulated } };
   return { plain, aimed: unroll(maintenance.run(wrapping)) };

@@ -6,7 +6,7 @@ import { drawSchedule } from './test-requests.ts';
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const smoke = ['partition-halves', 'partition-leader', 'kill-leader', 'pause', 'power-cut', 'power-cut-majority', 'power-cut-all', 'delay'];
-const usual = { nodes, intervalMs: 4000, durationMs: 2000, safetyMs: 20_000 };
+const usual = { nodes, intervalMs: 4000, durationMs: 2000, timeLimitMs: 20_000 };
 const seeds = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 describe('a drawn schedule', () => {
@@ -25,7 +25,7 @@ describe('a drawn schedule', () => {
         expect(kinds.filter((kind) => kind === 'power-cut').length).toBe(3);
         expect(kinds.filter((kind) => kind === 'partition').length).toBe(2);
         expect(begin(steps[0])).toBe(1500);
-        for (const step of steps) expect(end(step)).toBeLessThanOrEqual(usual.safetyMs - 1500);
+        for (const step of steps) expect(end(step)).toBeLessThanOrEqual(usual.timeLimitMs - 1500);
       }),
     );
   });
@@ -36,7 +36,7 @@ describe('a drawn schedule', () => {
       randomFaults: fc.shuffledSubarray([...randomFaults.keys()], { minLength: 1 }),
       intervalMs: fc.integer({ min: 0, max: 8000 }),
       durationMs: fc.integer({ min: 0, max: 8000 }),
-      safetyMs: fc.integer({ min: 0, max: 60_000 }),
+      timeLimitMs: fc.integer({ min: 0, max: 60_000 }),
     });
     fc.assert(
       fc.property(requests, (request) => {
@@ -46,7 +46,7 @@ describe('a drawn schedule', () => {
         const lastOf = (step: FaultStep) => injections.findLast(({ id }) => id.startsWith(`${step.id}-`)) ?? step;
         const steps = injections.filter(({ id }) => !id.includes('-')).map((step) => ({ ...step, forMs: end(lastOf(step)) - begin(step) }));
         for (const step of steps) {
-          expect(end(step)).toBeLessThan(request.safetyMs);
+          expect(end(step)).toBeLessThan(request.timeLimitMs);
           expect(end(step)).toBeGreaterThan(begin(step));
           const overlapping = steps.filter((other) => other !== step && begin(other) < end(step) && end(other) > begin(step));
           expect(overlapping.length).toBeLessThanOrEqual(1);
@@ -84,7 +84,7 @@ describe('a drawn schedule', () => {
       const possible = names.filter((name) => (randomFaults.get(name)?.minNodes ?? 0) <= size);
       const everybody = new Set<string>();
       for (let seed = 0; seed < 100; seed += 1) {
-        const steps = drawSchedule({ seed, nodes: cluster, randomFaults: possible, intervalMs: 500, durationMs: 300, safetyMs: 30_000 });
+        const steps = drawSchedule({ seed, nodes: cluster, randomFaults: possible, intervalMs: 500, durationMs: 300, timeLimitMs: 30_000 });
         const victims = new Set(steps.flatMap(victimsOf));
         expect(victims.size, `seed ${seed} of ${size} nodes`).toBeLessThanOrEqual(Math.floor((size - 1) / 2));
         for (const node of victims) everybody.add(node);

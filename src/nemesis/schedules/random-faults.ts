@@ -42,12 +42,12 @@ export interface ScheduleRequest {
    */
   readonly leastRestMs?: Ms;
   /** Length of the phase. */
-  readonly safetyMs: Ms;
+  readonly timeLimitMs: Ms;
   /** The faults that the system supports. Absent: all faults are possible. */
   readonly support?: FaultSupport;
 }
 
-/** Every fault ends before `safetyMs` and has no unmet need. Throws like `requireDrawable`. */
+/** Every fault ends before `timeLimitMs` and has no unmet need. Throws like `requireDrawable`. */
 export const randomSchedule: Schedule<ScheduleRequest> = {
   name: 'random-faults',
   description:
@@ -145,9 +145,9 @@ const overlapProbability = 0.3;
 const overlapAt = 0.4;
 
 function* layOut(request: ScheduleRequest, order: Order, scale: Scale): Script {
-  const { seed, nodes, durationMs, safetyMs, support } = request;
-  const lastEndMs = safetyMs - Math.min(recoveryMs, safetyMs / 10);
-  let nowMs: Ms = Math.min(calmMs, Math.round(safetyMs / 10));
+  const { seed, nodes, durationMs, timeLimitMs, support } = request;
+  const lastEndMs = timeLimitMs - Math.min(recoveryMs, timeLimitMs / 10);
+  let nowMs: Ms = Math.min(calmMs, Math.round(timeLimitMs / 10));
   let healedAtMs: Ms = 0;
   let overlaps: boolean = false;
   yield* sleep(nowMs);

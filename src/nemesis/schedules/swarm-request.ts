@@ -12,7 +12,7 @@ export interface SwarmRequest {
   readonly nodes: readonly NodeId[];
   readonly kept: KeptFaults;
   readonly timing: Timing;
-  readonly safetyMs: Ms;
+  readonly timeLimitMs: Ms;
   readonly operationTimeoutMs: Ms;
   /**
    * At most one random fault that affects the network, and faults half as long: for plans that
@@ -119,13 +119,13 @@ export const longEndShare = 0.75;
  */
 export const durationFactors: readonly number[] = [0.5, 1, 2, 3, 5];
 const durationMinMs = 150;
-/** No fault takes more than this share of the safety phase. */
+/** No fault takes more than this share of the load phase. */
 const durationShareMax = 0.35;
 
 /** A duration that is long enough to matter, times `stretch`, if the phase has room for it. */
-export function boundedDurationMs(preferredMs: Ms, safetyMs: Ms, stretch: number = 1): Ms {
+export function boundedDurationMs(preferredMs: Ms, timeLimitMs: Ms, stretch: number = 1): Ms {
   const stretchedMs = Math.max(durationMinMs, preferredMs) * stretch;
-  return Math.round(Math.min(safetyMs * durationShareMax, stretchedMs));
+  return Math.round(Math.min(timeLimitMs * durationShareMax, stretchedMs));
 }
 
 /**

@@ -81,16 +81,16 @@ const closingShareMax = 0.4;
  * is not needed or not allowed.
  */
 function drawWithMildEnd(request: SwarmRequest): Mix | undefined {
-  const { nodes, kept, timing, safetyMs, operationTimeoutMs, calmNetwork } = request;
+  const { nodes, kept, timing, timeLimitMs, operationTimeoutMs, calmNetwork } = request;
   const isTimeoutShort = operationTimeoutMs < timeoutFailoversMin * timing.failoverMs[1];
   if (nodes.length >= 3 && !isTimeoutShort) return undefined;
   const randomFault = nodes.length === 1 ? 'slow-clients' : 'delay';
   if (!isLeftOpen(kept) || calmNetwork || !isPossible(randomFault, request)) return undefined;
 
   const neededMs = 1.5 * timing.failoverMs[1] + closingServesMs;
-  const forMs = Math.round(Math.min(safetyMs * closingShareMax, neededMs));
-  const atMs = safetyMs - forMs;
-  const { steps, timed } = drawMix({ ...request, safetyMs: atMs });
+  const forMs = Math.round(Math.min(timeLimitMs * closingShareMax, neededMs));
+  const atMs = timeLimitMs - forMs;
+  const { steps, timed } = drawMix({ ...request, timeLimitMs: atMs });
   if (steps.length === 0 || steps.length >= drawnFaultsMax) return undefined;
   const closing: FaultStep = {
     id: `f${steps.length + 1}`,

@@ -19,7 +19,7 @@ export function swarmRequest(seed: number, changes: Partial<SwarmRequest> = {}):
     nodes: fiveNodes,
     kept: nothingKept,
     timing: { failoverMs: [500, 1000], roundMs: 100 },
-    safetyMs: 20_000,
+    timeLimitMs: 20_000,
     operationTimeoutMs: 5000,
     calmNetwork: false,
     support: raftSupport,

@@ -5,7 +5,7 @@ import { fiveNodes, seeds } from './test-requests.ts';
 import { upgrade } from './upgrade.ts';
 
 function draw(seed: number, nodes: readonly NodeId[] = fiveNodes): FaultStep[] {
-  return unroll(upgrade.run({ seed, nodes, safetyMs: 10_000, binary: '/new' }));
+  return unroll(upgrade.run({ seed, nodes, timeLimitMs: 10_000, binary: '/new' }));
 }
 
 it.each([1, 2, 5])('upgrades each of %i nodes once, with load before and after', (count) => {

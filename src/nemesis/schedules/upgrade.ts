@@ -5,7 +5,7 @@ export interface UpgradeRequest {
   readonly seed: number;
   readonly nodes: readonly NodeId[];
   /** Length of the phase. */
-  readonly safetyMs: Ms;
+  readonly timeLimitMs: Ms;
   readonly binary: string;
 }
 
@@ -46,9 +46,9 @@ interface Stage {
  */
 const SHOWN_SHARE = 0.1;
 
-function restart({ seed, safetyMs, binary }: UpgradeRequest, stage: Stage): Script {
+function restart({ seed, timeLimitMs, binary }: UpgradeRequest, stage: Stage): Script {
   const { id, target, percent, allAtOnce } = stage;
   const spec: FaultSpec = { kind: 'restart', target, binary, ...(allAtOnce && { allAtOnce }) };
-  const atMs = Math.round((safetyMs * drawInteger(...percent, seed, 'upgrade', id)) / 100);
-  return fromSteps([{ id, ...spec, when: { atMs }, forMs: Math.ceil(safetyMs * SHOWN_SHARE) }]);
+  const atMs = Math.round((timeLimitMs * drawInteger(...percent, seed, 'upgrade', id)) / 100);
+  return fromSteps([{ id, ...spec, when: { atMs }, forMs: Math.ceil(timeLimitMs * SHOWN_SHARE) }]);
 }

@@ -210,7 +210,7 @@ export class ClientThread {
     return this.#source.unsentCount;
   }
 
-  /** Performs the load of the plan until `stop` or the end of its script. The safety phase begins now. */
+  /** Performs the load of the plan until `stop` or the end of its script. The load phase begins now. */
   start(): void {
     this.#generating = true;
     this.#source.begin(this.#options.clock.now());

@@ -17,7 +17,7 @@ import type { KeyPool } from './key-pool.ts';
 import { type ClientRole, readsOf } from './roles.ts';
 import type { SharedKeys } from './shared-keys.ts';
 
-/** The operations of one client in the safety phase, and their times on the cluster's clock. */
+/** The operations of one client in the load phase, and their times on the cluster's clock. */
 export interface LoadSource {
   begin(nowMs: Ms): void;
   /** When the next operation is due; a time in the past means now. Undefined if there are no more operations. */

@@ -56,7 +56,7 @@ describe('a read-back', () => {
     const ok = pairOperations(history).filter(({ invocation, completion }) => ofLoad.has(invocation) && completion?.type === 'ok');
     const counter = new LoadCounter((f) => f === 'get');
     for (const event of history) counter.history(event);
-    expect([verdict.figures?.okCount, counter.okInSafety]).toEqual([ok.length, ok.length]);
+    expect([verdict.figures?.okCount, counter.okInLoad]).toEqual([ok.length, ok.length]);
   });
 
   it('leaves the draws of the load as they are', () => {

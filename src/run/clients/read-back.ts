@@ -59,7 +59,7 @@ export class ReadBack {
     return this.#unread.size === 0;
   }
 
-  /** Sets the timers for the read-backs that the plan has at fixed times. The safety phase begins now. */
+  /** Sets the timers for the read-backs that the plan has at fixed times. The load phase begins now. */
   schedule(): void {
     for (const atMs of this.#plan.load.readBacksAtMs ?? []) this.#clock.timer(atMs, () => this.begin());
   }

@@ -20,7 +20,7 @@ export interface LoadCounts {
   readonly okDuringFaults: number;
   /** The calls that began while a fault was active, and that an application turned down. */
   readonly rejectedDuringFaults?: number;
-  readonly okInSafety: number;
+  readonly okInLoad: number;
   /** The calls that the controls of an application made before the load, and that succeeded. They may use up all that it can give. */
   readonly okInSetUp?: number;
   /** Operations that may change something and succeeded, in all phases. */
@@ -39,18 +39,18 @@ export interface LoadCounts {
 }
 
 /**
- * Counts operations that began in the safety phase and succeeded, and those of them that began while at least one fault was active. Also
+ * Counts operations that began in the load phase and succeeded, and those of them that began while at least one fault was active. Also
  * counts changes, and values that clients saw, over the whole run.
  */
 export class LoadCounter implements LoadCounts {
   readonly #isReadOnly: (f: string, value: Json) => boolean;
   readonly #isLoad: (f: string) => boolean;
   readonly #active = new Set<string>();
-  readonly #ofSafety = new Set<number>();
+  readonly #ofLoad = new Set<number>();
   readonly #duringFault = new Set<number>();
   /** The invocation of each open operation, by process. A completion may have the answer in place of the argument. */
   readonly #invocations = new Map<number, ClientEvent>();
-  #isOutsideSafety = false;
+  #isOutsideLoad = false;
   #isSettingUp = false;
   #isHealed = false;
   readonly #operations: Workload['operations'] | undefined;
@@ -59,7 +59,7 @@ export class LoadCounter implements LoadCounts {
   readonly canSee: boolean;
   okDuringFaults = 0;
   rejectedDuringFaults = 0;
-  okInSafety = 0;
+  okInLoad = 0;
   okInSetUp = 0;
   okChanges = 0;
   lastChangeMs = 0;
@@ -82,7 +82,7 @@ export class LoadCounter implements LoadCounts {
     if (isReadBack(event)) return;
     if (!isClientEvent(event)) {
       const { id = '', name } = isJsonObject(event.value) ? event.value : {};
-      if (event.f === 'phase') this.#isOutsideSafety = name !== 'safety';
+      if (event.f === 'phase') this.#isOutsideLoad = name !== 'safety';
       if (event.f === 'phase') this.#isSettingUp = name === 'set-up';
       if (event.f === 'phase' && name === 'convergence') this.#isHealed = true;
       if (event.f === 'fault-begin') this.#active.add(String(id));
@@ -91,9 +91,9 @@ export class LoadCounter implements LoadCounts {
     }
     if (event.type === 'invoke') {
       this.#invocations.set(event.process, event);
-      if (this.#isOutsideSafety) this.#ofSafety.delete(event.process);
-      else this.#ofSafety.add(event.process);
-      if (this.#active.size > 0 && !this.#isOutsideSafety) this.#duringFault.add(event.process);
+      if (this.#isOutsideLoad) this.#ofLoad.delete(event.process);
+      else this.#ofLoad.add(event.process);
+      if (this.#active.size > 0 && !this.#isOutsideLoad) this.#duringFault.add(event.process);
       else this.#duringFault.delete(event.process);
       return;
     }
@@ -110,14 +110,14 @@ export class LoadCounter implements LoadCounts {
     }
     if (!this.#isLoad(event.f)) return;
     if (this.#isSettingUp) this.okInSetUp += 1;
-    if (this.#ofSafety.has(event.process)) this.okInSafety += 1;
+    if (this.#ofLoad.has(event.process)) this.okInLoad += 1;
     if (this.#duringFault.has(event.process)) this.okDuringFaults += 1;
   }
 
   #noteKind({ type, f, error = '', process }: ClientEvent): void {
     if (type === 'ok' || (type === 'fail' && !rejections.includes(error))) this.#done.add(f);
     if (this.#done.has(f)) this.neverDone.delete(f);
-    else if (this.#ofSafety.has(process) && !this.#duringFault.has(process)) addTo(this.neverDone, f, error);
+    else if (this.#ofLoad.has(process) && !this.#duringFault.has(process)) addTo(this.neverDone, f, error);
   }
 
   /**

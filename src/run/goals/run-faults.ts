@@ -193,7 +193,7 @@ export class RunFaults {
     this.#waitsFor = 'to reach limits.minOk';
     // On a slow machine, the time limit may pass before the wanted number of operations has succeeded.
     const { minOk = 0 } = plan.limits;
-    yield* waitFor(() => counts.okInSafety >= minOk || isDecided(), LOAD_OVERTIME);
+    yield* waitFor(() => counts.okInLoad >= minOk || isDecided(), LOAD_OVERTIME);
     this.#waitsFor = 'to send all operations';
     yield* this.#finishScript();
   }

@@ -1,6 +1,6 @@
 /**
  * The goals that concern a run as a whole. They follow from its history and its faults, so they also apply to runs of earlier releases.
- * Operations after the safety phase (probes, final reads) say nothing about the load, and the stops of the core phase need no traffic.
+ * Operations after the load phase (probes, final reads) say nothing about the load, and the stops of the core phase need no traffic.
  */
 import {
   type FaultReport,
@@ -90,8 +90,8 @@ function effectGoals({ limits: { maxIdleFaults = 0.5 } }: Plan, counted: readonl
   return [goal(text, idleCount <= counted.length * maxIdleFaults && `${counted.length - idleCount} of ${counted.length}`)];
 }
 
-function okCountOf({ okInSafety, okInSetUp = 0 }: LoadCounts): number {
-  return okInSafety + okInSetUp;
+function okCountOf({ okInLoad, okInSetUp = 0 }: LoadCounts): number {
+  return okInLoad + okInSetUp;
 }
 
 function loadGoal(counts: LoadCounts): Goal {
@@ -107,16 +107,16 @@ function loadGoal(counts: LoadCounts): Goal {
 
 /** If no operation has succeeded, `loadGoal` says so. */
 function loadSizeGoals({ limits: { minOk } }: Plan, counts: LoadCounts): Goal[] {
-  const { okInSafety } = counts;
+  const { okInLoad } = counts;
   if (minOk === undefined || okCountOf(counts) === 0) return [];
-  const succeeded = plural(okInSafety, 'operation');
+  const succeeded = plural(okInLoad, 'operation');
   const text = {
     what: 'enough operations of the load succeed',
     test: 'size of the load',
     lack: `only ${succeeded} of the load succeeded, and limits.minOk asks for ${formatCount(minOk)}`,
     advice: 'Raise the rate or the time limit, or lower limits.minOk',
   };
-  return [goal(text, okInSafety >= minOk && succeeded)];
+  return [goal(text, okInLoad >= minOk && succeeded)];
 }
 
 function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults, rejectedDuringFaults = 0 }: LoadCounts): Goal {

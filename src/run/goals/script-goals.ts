@@ -48,10 +48,10 @@ export function answerGoals(script: readonly ScriptedOperation[], faults: readon
 
 function operationsOfLoad(history: History): OperationRecord[] {
   const phases = history.filter(({ process, f }) => process === 'nemesis' && f === 'phase');
-  const safety = phases.find(({ value }) => isJsonObject(value) && value['name'] === 'safety');
-  if (safety === undefined) return [];
-  const endIndex = phases.find(({ index }) => index > safety.index)?.index ?? Number.POSITIVE_INFINITY;
-  return pairOperations(history).filter(({ invocation }) => invocation.index > safety.index && invocation.index < endIndex);
+  const loadStart = phases.find(({ value }) => isJsonObject(value) && value['name'] === 'safety');
+  if (loadStart === undefined) return [];
+  const endIndex = phases.find(({ index }) => index > loadStart.index)?.index ?? Number.POSITIVE_INFINITY;
+  return pairOperations(history).filter(({ invocation }) => invocation.index > loadStart.index && invocation.index < endIndex);
 }
 
 /** A write whose precondition fails is answered. A read that fails has shown nothing. */

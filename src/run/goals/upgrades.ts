@@ -19,7 +19,7 @@ export function upgradesIn(faults: readonly FaultReport[]): Upgrade[] {
   });
 }
 
-/** The new binary gets load for at least this share of the safety phase. */
+/** The new binary gets load for at least this share of the load phase. */
 const LOAD_SHARE_MIN = 0.2;
 const LOOK_AGAIN_MS: Ms = 250;
 export const UPGRADE_OVERTIME_MAX_MS: Ms = 120_000;

@@ -35,7 +35,7 @@ import {
   silentNodes,
 } from './statuses.ts';
 
-/** What the phases after safety have shown so far. A field is absent if its phase did not begin or did not finish. */
+/** What the phases after the load have shown so far. A field is absent if its phase did not begin or did not finish. */
 export interface LivenessEvidence {
   core?: CoreResult;
   convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };

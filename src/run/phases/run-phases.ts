@@ -87,7 +87,7 @@ export interface RunPhasesOptions extends NodeWatchOptions {
 
 export interface PhaseProgress {
   readonly phase: PhaseName | 'set-up';
-  /** Time until the time limit; undefined outside the safety phase, and while open goals prolong it. */
+  /** Time until the time limit; undefined outside the load phase, and while open goals prolong it. */
   readonly leftMs: number | undefined;
   readonly faults: readonly string[];
   /** The scenario that runs now. */
@@ -160,8 +160,8 @@ class Phases implements RunPhases {
   readonly #recovery: RecoveryChecks;
   readonly #controls: QueryControls;
   #phase: PhaseProgress['phase'] = 'set-up';
-  /** Set during the safety phase. */
-  #safetyEndsAt: Ms | undefined;
+  /** Set during the load phase. */
+  #loadEndsAt: Ms | undefined;
   #interrupted: string | undefined;
   #loadEnd: LoadEnd | undefined;
   #scenarioError: Error | undefined;
@@ -311,17 +311,17 @@ class Phases implements RunPhases {
   interrupt(why: string): void {
     if (this.#over || this.#interrupted !== undefined) return;
     this.#interrupted = why;
-    if (this.#safetyEndsAt !== undefined) this.#endSafety();
+    if (this.#loadEndsAt !== undefined) this.#endLoadPhase();
     else if (this.#phase !== 'heal') this.#finish();
     if (!this.#over) this.#options.cluster.clock.timer(INTERRUPTED_HEAL_MAX_MS, () => this.#finish());
   }
 
   endLoad(end: LoadEnd): void {
-    if (this.#safetyEndsAt === undefined || this.#loadEnd !== undefined) return;
+    if (this.#loadEndsAt === undefined || this.#loadEnd !== undefined) return;
     this.#loadEnd = end;
     // The caller may be in the middle of an event that not every listener has received yet.
     this.#options.cluster.clock.timer(0, () => {
-      if (!this.#over) this.#endSafety();
+      if (!this.#over) this.#endLoadPhase();
     });
   }
 
@@ -338,14 +338,14 @@ class Phases implements RunPhases {
 
   progress(): PhaseProgress {
     const { plan, system, cluster } = this.#options;
-    const leftMs = this.#safetyEndsAt === undefined ? 0 : this.#safetyEndsAt - cluster.clock.now();
+    const leftMs = this.#loadEndsAt === undefined ? 0 : this.#loadEndsAt - cluster.clock.now();
     return {
       phase: this.#phase,
       totalMs: leftMs > 0 ? plan.phases.safetyMs : undefined,
       leftMs: leftMs > 0 ? leftMs : undefined,
       faults: this.#nemesis.active(),
       scenario: this.#phase === 'safety' ? this.#faults.scenario : undefined,
-      overtime: this.#safetyEndsAt !== undefined && leftMs <= 0 ? this.#faults.waitsFor : undefined,
+      overtime: this.#loadEndsAt !== undefined && leftMs <= 0 ? this.#faults.waitsFor : undefined,
       leader: this.#nemesis.leader(),
       reportsRoles: system.services.some(({ observation }) => observation.observe !== undefined) || readsStatus(system),
     };
@@ -385,7 +385,7 @@ class Phases implements RunPhases {
 
   #beforeLoad(refusal?: Error): void {
     if (refusal !== undefined) this.#finish(refusal);
-    else if (!this.#over) this.#checks.awaitWorkers(() => this.#controls.beforeFaults(() => this.#safety()));
+    else if (!this.#over) this.#checks.awaitWorkers(() => this.#controls.beforeFaults(() => this.#loadPhase()));
   }
 
   #awaitConvergence(timeoutFactor: number, done: Parameters<typeof awaitConvergence>[1]): void {
@@ -394,18 +394,18 @@ class Phases implements RunPhases {
     awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), bound }, done);
   }
 
-  #safety(): void {
+  #loadPhase(): void {
     const { plan, cluster } = this.#options;
     if (this.#interrupted !== undefined) return this.#finish();
     this.#enter('safety', defined({ controls: this.#controls.effectTimes() }));
     this.#loadFromMs = cluster.clock.now();
-    this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
+    this.#loadEndsAt = cluster.clock.now() + plan.phases.safetyMs;
     this.#readBack.schedule();
     this.#hangs.watch();
     const startLoad = (): void => {
       for (const thread of this.#threads) thread.start();
     };
-    this.#faults.begin(startLoad, () => this.#endSafety());
+    this.#faults.begin(startLoad, () => this.#endLoadPhase());
   }
 
   /** The run ends like an interrupted one, so that its faults are healed, and is then broken. */
@@ -420,10 +420,10 @@ class Phases implements RunPhases {
     });
   }
 
-  #endSafety(): void {
+  #endLoadPhase(): void {
     const { core, phases } = this.#options.decisions.toPlan();
-    if (this.#safetyEndsAt === undefined) return;
-    this.#safetyEndsAt = undefined;
+    if (this.#loadEndsAt === undefined) return;
+    this.#loadEndsAt = undefined;
     this.#loadToMs = this.#options.cluster.clock.now();
     this.#faults.stop();
     const isCutShort = this.#interrupted !== undefined || this.#loadEnd !== undefined;

@@ -171,7 +171,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       config,
       services,
       workload,
-      safetyMs: phases.safetyMs,
+      timeLimitMs: phases.safetyMs,
       support: faultSupport(system, world, config),
     }),
     hasGoals: true,
@@ -361,7 +361,7 @@ export interface Overrides {
   readonly nodeCount?: number;
   readonly concurrency?: number;
   readonly ratePerSecond?: number;
-  readonly safetyMs?: Ms;
+  readonly timeLimitMs?: Ms;
   /** `NAME` or `NAME@n2`. */
   readonly bugs: readonly string[];
   readonly checkers?: readonly string[];
@@ -386,7 +386,7 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
   if (fixed !== undefined && overrides.nodeCount !== undefined)
     throw badInput('nodes-of-services', `--nodes: ${ref.name} has services, so set \`replicas\` of each in ${ref.from} instead`);
   const nodes = fixed ?? (overrides.nodeCount === undefined ? entry.system.nodes : nodeNames(overrides.nodeCount));
-  const { concurrency, ratePerSecond, safetyMs, checkers, consistency } = overrides;
+  const { concurrency, ratePerSecond, timeLimitMs, checkers, consistency } = overrides;
   // Services are paced only by an interval that the user has stated.
   const openPace = fixed === undefined ? 'pace' : 'interval';
   const hasDefaultPace = entry.nemesis.kind !== 'random' && overrides.randomFaults !== undefined;
@@ -405,7 +405,7 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
       ...entry.load,
       ...defined({ concurrency, ratePerSecond }),
     },
-    phases: safetyMs === undefined ? entry.phases : { ...entry.phases, safetyMs },
+    phases: timeLimitMs === undefined ? entry.phases : { ...entry.phases, safetyMs: timeLimitMs },
     nemesis: nemesisOf(entry, overrides.randomFaults),
     ...(hasDefaultPace ? { open: [...(entry.open ?? []), openPace] } : {}),
     ...defined({ checkers, consistency }),

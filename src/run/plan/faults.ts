@@ -25,7 +25,7 @@ interface FaultsRequest {
   readonly config: JsonObject;
   /** Undefined if the suite chooses the nodes. */
   readonly services: readonly ServicePlan[] | undefined;
-  readonly safetyMs: Ms;
+  readonly timeLimitMs: Ms;
   readonly support: FaultSupport;
   readonly workload: Workload;
 }
@@ -43,7 +43,7 @@ export function faultsOf(
   const isAlone = only !== undefined;
   const isPaced = !isAlone && request.services !== undefined && open?.includes('interval') !== true;
   const pace = isPaced ? { durationMs, intervalMs } : { durationMs };
-  const isQuick = !isAlone && request.safetyMs < (request.services === undefined ? FULL_RUN_MS.ofCluster : FULL_RUN_MS.ofServices);
+  const isQuick = !isAlone && request.timeLimitMs < (request.services === undefined ? FULL_RUN_MS.ofCluster : FULL_RUN_MS.ofServices);
   const overtimeMs = isQuick ? 0 : overtimeMsOf(request);
   const hasScenarios = nemesis.hasScenarios === true && !isPaced && !isQuick;
   const hasDefaultFaults = open?.includes('faults') === true;

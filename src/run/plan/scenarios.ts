@@ -64,12 +64,12 @@ interface ScenarioRequest extends Subject {
   /** The extent of the scenarios for databases, and of the repeated stalls. Undefined if the run keeps the scenarios of earlier releases. */
   readonly newScenarios: 'default' | 'all' | undefined;
   readonly allowsFullSpeed: boolean;
-  readonly safetyMs: Ms;
+  readonly timeLimitMs: Ms;
   readonly only: ScenarioSelection | undefined;
 }
 
 export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
-  const { system, nodes, services, randomFaults, hasDefaultFaults, safetyMs, only, support } = request;
+  const { system, nodes, services, randomFaults, hasDefaultFaults, timeLimitMs, only, support } = request;
   const kindOf = (name: string): string => support.randomFaults.get(name)?.draw(1, name, nodes, false).kind ?? '';
   const namedKinds = randomFaults.map(kindOf);
   // A suite that names the faults of an application keeps the scenarios that it was written for.
@@ -116,7 +116,7 @@ export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
     ...(databaseScenarios !== undefined && request.allowsFullSpeed && { allowsFullSpeed: true }),
     ...(faultsWithPurpose.length > 0 && { faultsWithPurpose }),
     ...(hasFailovers && { hasFailovers }),
-    ...(services !== undefined && { outagesMs: outagesWithin(safetyMs, support.isSimulated) }),
+    ...(services !== undefined && { outagesMs: outagesWithin(timeLimitMs, support.isSimulated) }),
     ...defined({ stallsMs: stallsMsOf(request) }),
     ...(scenarioFaults.length > 0 && { scenarioFaults }),
     isChecked: true,
@@ -130,9 +130,9 @@ function faultsOnRequest(name: string, system: ResolvedSystem): readonly string[
   return isOnRequest === true ? scenario.uses : [];
 }
 
-function stallsMsOf({ services, newScenarios, only, safetyMs }: ScenarioRequest): Ms | undefined {
+function stallsMsOf({ services, newScenarios, only, timeLimitMs }: ScenarioRequest): Ms | undefined {
   if (services === undefined || newScenarios === undefined || only !== undefined) return undefined;
-  return newScenarios === 'all' ? ALL_STALLS_MS : Math.min(ALL_STALLS_MS, Math.round(STALLS_SHARE * safetyMs));
+  return newScenarios === 'all' ? ALL_STALLS_MS : Math.min(ALL_STALLS_MS, Math.round(STALLS_SHARE * timeLimitMs));
 }
 
 /** The names of the services that get the failover scenarios. These follow acknowledged writes, so the workload must have some. */
@@ -177,10 +177,10 @@ function declaredDurability({ catalog }: ResolvedSystem, { config, args, nodes }
 
 /** Gives a plan the time for its scenarios, and the clients and polls that show their effects. What the user has stated holds. */
 export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: ResolvedSystem, workload: Workload): Plan {
-  const safetyMs = entry.open?.includes('timeLimit') === true ? neededTimeMs(plan, system) : plan.phases.safetyMs;
+  const timeLimitMs = entry.open?.includes('timeLimit') === true ? neededTimeMs(plan, system) : plan.phases.safetyMs;
   // A single scenario has to be triggered, however few operations its faults let through.
   const limits = plan.aims?.only === undefined ? plan.limits : { ...plan.limits, minOkDuringFaults: 0, ...entry.limits, maxIdleFaults: 1 };
-  const timed = { ...plan, limits, phases: { ...plan.phases, safetyMs } };
+  const timed = { ...plan, limits, phases: { ...plan.phases, safetyMs: timeLimitMs } };
   return plan.aims?.hasFailovers === true ? watchingFailovers(timed, entry, system, workload) : timed;
 }
 
@@ -191,12 +191,12 @@ export function withOnlyScenario(plan: PlanWithAims, name: string, system: Resol
   const missing = requested.filter((fault) => !stored.randomFaults.includes(fault) && stored.scenarioFaults?.includes(fault) !== true);
   const faults = missing.length > 0 && { scenarioFaults: [...(stored.scenarioFaults ?? []), ...missing] };
   const aims: AimsPlan = { ...stored, ...faults, isChecked: true, only: { name, isRequired: true }, added: [] };
-  const safetyMs = neededTimeMs({ ...plan, aims }, system);
+  const timeLimitMs = neededTimeMs({ ...plan, aims }, system);
   return {
     ...plan,
     faults: [],
-    aims: { ...aims, overtimeMs: Math.max(aims.overtimeMs, safetyMs) },
-    phases: { ...plan.phases, safetyMs },
+    aims: { ...aims, overtimeMs: Math.max(aims.overtimeMs, timeLimitMs) },
+    phases: { ...plan.phases, safetyMs: timeLimitMs },
     limits: { ...plan.limits, minOkDuringFaults: 0, maxIdleFaults: 1 },
   };
 }

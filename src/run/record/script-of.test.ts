@@ -34,7 +34,7 @@ const ok = (process: number, time: number, f = 'get'): HistoryEvent => ({
 });
 
 describe('the script of a history', () => {
-  it('has the operations of the safety phase with their clients and times', () => {
+  it('has the operations of the load phase with their clients and times', () => {
     const history = [
       phase('set-up', 0),
       phase('safety', 2_000_001_000),
@@ -51,13 +51,13 @@ describe('the script of a history', () => {
     ]);
   });
 
-  it.each(['core', 'heal', 'stop'])('ends with the safety phase when the next phase is %s', (next) => {
+  it.each(['core', 'heal', 'stop'])('ends with the load phase when the next phase is %s', (next) => {
     expect(
       scriptOf([phase('safety', 0), invoke(0, 1e6), phase(next, 2e6), ok(0, 2e6), invoke(1, 3e6), phase('safety', 4e6)], plan),
     ).toHaveLength(1);
   });
 
-  it('is empty for a run without a safety phase', () => {
+  it('is empty for a run without a load phase', () => {
     expect(scriptOf([phase('set-up', 0), invoke(0, 1)], plan)).toEqual([]);
   });
 

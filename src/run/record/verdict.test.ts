@@ -16,7 +16,7 @@ const unknown: CheckerResult = { verdict: 'unknown', reason: 'spent', findings: 
 const plan = raftSmokePlan;
 const fault = (state: FaultReport['state'], id = 'f1'): FaultReport => ({ id, kind: 'kill', target: ['n1'], state });
 const isRead = (f: string) => f === 'get';
-const covered = (okDuringFaults: number, okInSafety: number) => ({ okDuringFaults, okInSafety, okChanges: 1, sights: 1 });
+const covered = (okDuringFaults: number, okInLoad: number) => ({ okDuringFaults, okInLoad, okChanges: 1, sights: 1 });
 
 function outcome(results: Record<string, CheckerResult>, more: { broken?: Error; interrupted?: string; history?: HistoryEvent[] } = {}) {
   const base = { plan, dir: 'd', startedAt: new Date(0), durationMs: 1, history: [], faults: [], reproduce: 'again', remarks: [] };
@@ -213,10 +213,10 @@ describe('a vacuous run', () => {
     coverage.history({ ...base, process: 'nemesis', type: 'info', f: 'phase', value: { name: 'core' } });
     coverage.history({ ...base, process: 'nemesis', type: 'info', f: 'fault-begin', value: { id: 'core-n3' } });
     for (const type of ['invoke', 'ok'] as const) coverage.history({ ...base, process: 0, type, f: 'get', key: 'k', value: null });
-    expect([coverage.okDuringFaults, coverage.okInSafety]).toEqual([0, 0]);
+    expect([coverage.okDuringFaults, coverage.okInLoad]).toEqual([0, 0]);
   });
 
-  it('does not count final reads, but what the safety phase began and ended late', () => {
+  it('does not count final reads, but what the load phase began and ended late', () => {
     const coverage = new LoadCounter(isRead);
     const base = { index: 0, time: 0 };
     const phase = (name: string): void => coverage.history({ ...base, process: 'nemesis', type: 'info', f: 'phase', value: { name } });
@@ -229,7 +229,7 @@ describe('a vacuous run', () => {
     phase('final-reads');
     client(0, 'invoke');
     client(0, 'ok');
-    expect(coverage.okInSafety).toBe(1);
+    expect(coverage.okInLoad).toBe(1);
   });
 
   it('counts what began while a fault was active', () => {
@@ -262,7 +262,7 @@ describe('a vacuous run', () => {
       client(2, 'ok'),
     ];
     for (const event of story) coverage.history(event);
-    expect([coverage.okDuringFaults, coverage.okInSafety]).toEqual([1, 3]);
+    expect([coverage.okDuringFaults, coverage.okInLoad]).toEqual([1, 3]);
   });
 });
 

@@ -100,7 +100,7 @@ describe('LiveRun', () => {
     const { dir, live } = follow('{"phases":{"safetyMs":5000}}', false);
     writeFileSync(join(dir, 'history.jsonl'), lines([invoke(0), { ...invoke(1), process: 0, type: 'ok' }]));
     await live.poll();
-    expect(live.state).toMatchObject({ ops: { ok: 1 }, openCount: 0, safetyMs: 5000, ended: { standing: 'unfinished' } });
+    expect(live.state).toMatchObject({ ops: { ok: 1 }, openCount: 0, timeLimitMs: 5000, ended: { standing: 'unfinished' } });
     expect(viewOf(live.state).texts['elapsed']).toMatch(/^ran for /);
   });
 

@@ -50,7 +50,7 @@ export class LiveRun {
   readonly #observations: FollowedFile;
   readonly #observationLines = new LineSplitter();
   readonly #traces = new Map<string, { readonly file: FollowedFile; readonly lines: TraceLines }>();
-  readonly #safetyMs: number | undefined;
+  readonly #timeLimitMs: number | undefined;
   readonly #hasCore: boolean;
   readonly #watcher: Watcher | undefined;
   #ended: LiveState['ended'];
@@ -61,7 +61,7 @@ export class LiveRun {
     this.#history = new FollowedFile(root, run.dir, runFiles.history);
     this.#observations = new FollowedFile(root, run.dir, runFiles.observations);
     const { value } = readJson(join(run.dir, runFiles.plan));
-    this.#safetyMs = safetyOf(value);
+    this.#timeLimitMs = timeLimitOf(value);
     this.#hasCore = hasCore(value);
     this.#watcher =
       value === undefined ? undefined : watch(JSON.stringify(value), (checker, finding) => this.#tally.found(checker, finding));
@@ -69,7 +69,7 @@ export class LiveRun {
 
   get state(): LiveState {
     const liveCheckers = this.#watcher?.checkers ?? [];
-    const state = { ...this.#tally.state(Date.now(), this.#safetyMs, this.#watcher?.epochName), hasCore: this.#hasCore, liveCheckers };
+    const state = { ...this.#tally.state(Date.now(), this.#timeLimitMs, this.#watcher?.epochName), hasCore: this.#hasCore, liveCheckers };
     return this.#ended === undefined ? state : { ...state, faults: [], ended: this.#ended };
   }
 
@@ -141,10 +141,10 @@ function tracesIn(folder: string): string[] {
   return (orUndefined(() => readdirSync(folder)) ?? []).filter((name) => name.endsWith(ENDING));
 }
 
-function safetyOf(plan: Json | undefined): Plan['phases']['safetyMs'] | undefined {
+function timeLimitOf(plan: Json | undefined): Plan['phases']['safetyMs'] | undefined {
   const phases = isJsonObject(plan) ? plan['phases'] : undefined;
-  const safetyMs = isJsonObject(phases) ? phases['safetyMs'] : undefined;
-  return typeof safetyMs === 'number' && safetyMs > 0 ? safetyMs : undefined;
+  const timeLimitMs = isJsonObject(phases) ? phases['safetyMs'] : undefined;
+  return typeof timeLimitMs === 'number' && timeLimitMs > 0 ? timeLimitMs : undefined;
 }
 
 /** Decides this as the run itself does: a core phase with a length of zero does not exist. */

@@ -6,10 +6,10 @@ export interface LiveState {
   /** Checkers that report findings while the run is in progress. */
   readonly liveCheckers: readonly string[];
   readonly elapsedMs: number;
-  /** Total length of the safety phase (load and faults). Absent if the plan cannot be read. */
-  readonly safetyMs?: number;
-  /** Time since the safety phase began. */
-  readonly safetyElapsedMs?: number;
+  /** Planned length of the load phase. Absent if the plan cannot be read. */
+  readonly timeLimitMs?: number;
+  /** Time since the load phase began. */
+  readonly loadElapsedMs?: number;
   readonly okPerSecond: number;
   readonly ops: { readonly ok: number; readonly fail: number; readonly info: number };
   /** Number of operations without an answer so far. */
@@ -35,7 +35,7 @@ export interface LiveView {
   readonly phase: string;
   /** All phases of the run, in order. */
   readonly phases: readonly string[];
-  /** Progress of the safety phase, which is nearly all of a run: 0 to 1. */
+  /** Progress of the load phase, which is nearly all of a run: 0 to 1. */
   readonly progress: number;
   /** Texts by the `data-live` name of their element on the page. */
   readonly texts: Readonly<Record<string, string>>;

@@ -33,9 +33,9 @@ export function viewOf(state: LiveState): LiveView {
   };
 }
 
-function progressOf({ safetyMs, safetyElapsedMs }: LiveState): number {
-  if (safetyMs === undefined || safetyElapsedMs === undefined) return 0;
-  return Math.min(1, Math.max(0, safetyElapsedMs / safetyMs));
+function progressOf({ timeLimitMs, loadElapsedMs }: LiveState): number {
+  if (timeLimitMs === undefined || loadElapsedMs === undefined) return 0;
+  return Math.min(1, Math.max(0, loadElapsedMs / timeLimitMs));
 }
 
 function describeLiveCheckers(names: readonly string[]): string {
@@ -64,7 +64,7 @@ export class LiveTally {
   #findingCount = 0;
   #endedFaultCount = 0;
   #phase = 'starting';
-  #safetyNs: number | undefined;
+  #loadNs: number | undefined;
   #hasRoles = false;
   readonly #elections = new Elections();
   #leader: { readonly node: string; readonly epoch: number | undefined } | undefined;
@@ -116,7 +116,7 @@ export class LiveTally {
   }
 
   /** `epochName` is the system's word for an epoch. */
-  state(nowMs: number, safetyMs: number | undefined, epochName = 'epoch'): Omit<LiveState, 'hasCore' | 'liveCheckers'> {
+  state(nowMs: number, timeLimitMs: number | undefined, epochName = 'epoch'): Omit<LiveState, 'hasCore' | 'liveCheckers'> {
     // Time also advances without events. Otherwise a system that no longer answers would keep showing its last rate.
     const nowNs = this.#lastAtMs === undefined ? 0 : this.#lastNs + (nowMs - this.#lastAtMs) * 1e6;
     const second = Math.floor(nowNs / 1e9);
@@ -125,8 +125,8 @@ export class LiveTally {
     return {
       phase: this.#phase,
       elapsedMs: Math.round(nowNs / 1e6),
-      ...defined({ safetyMs }),
-      ...(this.#safetyNs === undefined ? {} : { safetyElapsedMs: Math.round((nowNs - this.#safetyNs) / 1e6) }),
+      ...defined({ timeLimitMs }),
+      ...(this.#loadNs === undefined ? {} : { loadElapsedMs: Math.round((nowNs - this.#loadNs) / 1e6) }),
       okPerSecond: this.#rates.get(second - 1)?.ok ?? 0,
       ops: { ...this.#ops },
       openCount: this.#open.size,
@@ -158,7 +158,7 @@ export class LiveTally {
   #nemesis(f: Json | undefined, { name, id, kind, target }: JsonObject): void {
     if (f === 'phase' && typeof name === 'string') {
       this.#phase = shown(name);
-      if (name === 'safety') this.#safetyNs = this.#lastNs;
+      if (name === 'safety') this.#loadNs = this.#lastNs;
     }
     if (typeof id !== 'string') return;
     if (f === 'fault-begin') {

@@ -26,7 +26,7 @@ async function campaign({
   openPool = openBackwardsPool,
   ...changes
 }: Changes) {
-  const fixed = { randomFaults: ['kill', 'partition-leader'], safetyMs: 2000, nodeCount: 3 } as const;
+  const fixed = { randomFaults: ['kill', 'partition-leader'], timeLimitMs: 2000, nodeCount: 3 } as const;
   const preset = simPreset({
     subject: { entries, strategy: 'swarm', fixed },
     seeds,
