@@ -3,7 +3,7 @@
  * second service, without faults. Needs an idle machine. Build first (`npm run build`).
  *
  * Speed: the requests a second without a limit on their rate, with and without recording, in turns.
- * Memory: what the controller holds at the end of the load, at a fixed rate, in a short run and in one ten times as long. The history
+ * Memory: what the harness holds at the end of the load, at a fixed rate, in a short run and in one ten times as long. The history
  * grows in any case, so the figure is the difference between a run with recording and one without.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

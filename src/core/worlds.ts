@@ -4,7 +4,7 @@ export interface World {
   readonly realProcesses: boolean;
   /** The harness starts the nodes. Otherwise they run already, and only `--attach` leads to them. */
   readonly startsNodes: boolean;
-  /** Each node has its own network, mount and PID namespaces, and the controller runs in private ones, where it may mount. */
+  /** Each node has its own network, mount and PID namespaces, and the harness runs in private ones, where it may mount. */
   readonly privateNamespaces: boolean;
   /** Waiting costs nothing, and the load of the machine delays nothing. */
   readonly virtualTime: boolean;

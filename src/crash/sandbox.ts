@@ -38,7 +38,7 @@ export interface SandboxOptions {
   readonly isWorkload: boolean;
   /** The FUSE disks that record its commands, as paths below the data folder. */
   readonly disks: readonly string[];
-  /** Whether commands keep the capabilities that an ordinary user has in the controller's user namespace. */
+  /** Whether commands keep the capabilities that an ordinary user has in the harness's user namespace. */
   readonly isPrivileged: boolean;
   /** Whether commands see their `bootId` instead of the kernel's. */
   readonly setsBootId: boolean;

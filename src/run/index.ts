@@ -56,6 +56,6 @@ export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } fr
 export { withCurrentNextSteps } from './record/next-steps.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, scriptOf, stepsOf, toldStepsOf } from './record/write-report.ts';
-export { busyJobsOf, type JobLimit, jobLimitOf, spawnController, whyRepeatAlone } from './shared-machine.ts';
+export { busyJobsOf, type JobLimit, jobLimitOf, spawnHarness, whyRepeatAlone } from './shared-machine.ts';
 export { type SimulatedRun, type SimulatedRunOptions, simulateRun } from './simulated-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';

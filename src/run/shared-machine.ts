@@ -12,7 +12,7 @@ import { describeOthers, isBusy, isOverloaded } from './record/figures.ts';
  * Starts a program that can carry out a run in this world, with an IPC channel. It has a session of its own, so a Ctrl-C reaches only the
  * command, which then ends its runs in order.
  */
-export function spawnController(program: string, world: WorldName): ChildProcess {
+export function spawnHarness(program: string, world: WorldName): ChildProcess {
   const own = { file: process.execPath, args: [...process.execArgv, program] };
   const { file, args } = worldNamed(world).privateNamespaces ? commandInNamespaces([own.file, ...own.args]) : own;
   return fetchingFor((variables) =>

@@ -132,7 +132,7 @@ export function describeThisProcess(): RunningProcess {
   return { pid: process.pid, startTicks: startTicks(process.pid) ?? null };
 }
 
-/** Whether the controller of this run is still alive. In doubt, returns true. */
+/** Whether the harness of this run is still alive. In doubt, returns true. */
 export function isRunning(dir: string): boolean {
   const writer = readRunning(dir);
   if (writer === undefined || !isAlive(writer.pid)) return false;

@@ -1,5 +1,5 @@
 /**
- * The run directory. It is written while the run goes on, so a killed controller loses nothing that was recorded.
+ * The run directory. It is written while the run goes on, so a killed harness loses nothing that was recorded.
  *
  *     <root>/<plan>/<time>-<seed>/  plan.json  history.jsonl  notes.jsonl  observations.jsonl  trace/<node>.jsonl  logs/<node>.log  work/
  *                                   log-times.jsonl  verdict.json  report.html
@@ -7,7 +7,7 @@
  *     <root>/<suite>/<time>.campaign.json              the results of all runs of one command
  *     <root>/<suite>/<time>.campaign.html              the page of these runs, if there are several
  *
- * Each run creates a new folder and never changes an earlier one. A folder contains `running.json` while its controller is alive.
+ * Each run creates a new folder and never changes an earlier one. A folder contains `running.json` while its harness is alive.
  */
 export {
   campaignPageOf,

@@ -17,7 +17,7 @@ export interface RunFolder {
 export interface RunListing extends RunFolder {
   /** Absent if the run has no verdict. */
   readonly outcome?: Outcome;
-  /** Whether the run's controller is alive. */
+  /** Whether the run's harness is alive. */
   readonly running: boolean;
 }
 
@@ -136,7 +136,7 @@ function show(runs: readonly RunListing[]): string {
 
 /**
  * Removes all but the `keep` newest runs and returns the removed folders. Removes only run folders that contain their plan or their search, follows no
- * link, and keeps every run whose controller is alive.
+ * link, and keeps every run whose harness is alive.
  */
 export function cleanRuns(root: string, keep: number): readonly string[] {
   if (!Number.isSafeInteger(keep) || keep < 0) throw badInput('bad-count', `Expected to keep a whole number of runs from 0, got ${keep}.`);

@@ -221,7 +221,7 @@ function readVerdict(path: string): RunVerdict | undefined {
 }
 
 /**
- * The events of a `history.jsonl` in order. A last line that is not JSON and has no newline was being written when the controller was
+ * The events of a `history.jsonl` in order. A last line that is not JSON and has no newline was being written when the harness was
  * killed: it is skipped and reported to `warn`. A last line that is JSON is complete. Any other line that is not an event throws an error
  * with its line number, because a history with a gap must not be checked.
  */

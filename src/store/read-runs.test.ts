@@ -186,7 +186,7 @@ describe('cleanRuns', () => {
     }
   });
 
-  it('keeps a run whose controller is alive', () => {
+  it('keeps a run whose harness is alive', () => {
     const working = record({ second: 1, close: false });
     record({ second: 2 });
     expect(listRuns(root).map(({ running }) => running)).toEqual([false, true]);

@@ -32,7 +32,7 @@ export async function readVariables(node: Endpoint): Promise<JsonObject> {
   return JSON.parse(await ask(node, '/debug/vars'));
 }
 
-/** Uses `node:http`, because polling the status with `fetch` takes about a quarter of the CPU time of the controller. */
+/** Uses `node:http`, because polling the status with `fetch` takes about a quarter of the CPU time of the harness. */
 export async function ask({ host, ports, signal }: Endpoint, path: string, body?: string): Promise<string> {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const method = body === undefined ? 'GET' : 'POST';

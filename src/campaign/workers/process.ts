@@ -7,7 +7,7 @@ import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { FaultlineError, type Finding, type GatedEntry, packageUrl, type RunVerdict } from '../../core/index.ts';
-import { type LocalRunOptions, spawnController } from '../../run/index.ts';
+import { type LocalRunOptions, spawnHarness } from '../../run/index.ts';
 
 export interface WorkerJob
   extends Pick<
@@ -47,7 +47,7 @@ const END_MAX_MS = 120_000;
 
 /** Settles when the worker has ended. Rejects if it gave no verdict; the guard of its run then removes the nodes. */
 export async function runInProcess(job: WorkerJob, events: WorkerEvents): Promise<RunVerdict> {
-  const child = spawnController(fileURLToPath(packageUrl('dist/src/campaign/workers/process-main.js')), job.plan.world);
+  const child = spawnHarness(fileURLToPath(packageUrl('dist/src/campaign/workers/process-main.js')), job.plan.world);
   let verdict: RunVerdict | undefined;
   let failure: FaultlineError | undefined;
   // The worker may have ended meanwhile.

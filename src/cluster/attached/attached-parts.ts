@@ -55,7 +55,7 @@ export interface AttachedOptions {
   readonly runId: string;
   /** Absolute path. The logs go into its folder `logs`. */
   readonly runFolder: string;
-  /** The run's folder is removed if the controller is killed. */
+  /** The run's folder is removed if the harness is killed. */
   readonly isTemporary?: boolean;
   readonly seed: number;
   readonly readyTimeoutMs: Ms;

@@ -1,6 +1,6 @@
 /**
  * Makes the hosts follow the link table: the receiver of a cut link drops the packets of its sender, and counts them for the fault. Rules
- * name only addresses that belong to one node alone, so they cut neither the controller nor anybody else.
+ * name only addresses that belong to one node alone, so they cut neither the harness nor anybody else.
  */
 import { networkInterfaces } from 'node:os';
 import { type Attachment, type Clock, getOrInsert, type Ms, type NodeId, toError } from '../../core/index.ts';
@@ -15,13 +15,13 @@ type Addresses = ReadonlyMap<NodeId, readonly string[]>;
 
 /** The addresses by which each node is cut. Throws if a host cannot have partitions. */
 export function addressesToCut({ file }: Attachment, hosts: ReadonlyMap<NodeId, Host>): Addresses {
-  const ofController = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
+  const ofHarness = Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address));
   const without = 'To run without partitions, name the other faults, like --nemesis kill,pause.';
   const addresses = new Map<NodeId, string[]>();
   for (const [node, host] of hosts) {
     if (host.nftProblem !== undefined) throw refusal(`${file}: ${host.nftProblem} ${without}`);
     const ofOthers = [...hosts].flatMap(([other, { addresses }]) => (other === node ? [] : addresses));
-    const own = host.addresses.filter((address) => !ofController.includes(address) && !ofOthers.includes(address));
+    const own = host.addresses.filter((address) => !ofHarness.includes(address) && !ofOthers.includes(address));
     if (own.length === 0) {
       const got = host.addresses.length === 0 ? 'has none' : `shares ${host.addresses.join(', ')} with this machine or another node`;
       const advice = 'Give each node a host or a network namespace, and run Faultline outside of them.';

@@ -1,4 +1,4 @@
-/** What the controller and the disk's process tell each other. */
+/** What the harness and the disk's process tell each other. */
 import { join } from 'node:path';
 import type { LastingDiskRule, Ms, NodeId, OperationClass, System } from '../../core/index.ts';
 import type { NodeLoss } from '../capabilities.ts';
@@ -50,7 +50,7 @@ export interface AnswerMessage {
 export type DiskEvent = WatchEvent | { readonly event: 'overflow' | 'output-lost' };
 
 /**
- * The file with a disk's `DiskEffects`. It is replaced before the program gets its error. A message could reach the controller after the
+ * The file with a disk's `DiskEffects`. It is replaced before the program gets its error. A message could reach the harness after the
  * program's death, which would then count as a crash.
  */
 export function effectsFileIn(storage: string): string {

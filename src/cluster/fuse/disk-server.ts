@@ -29,7 +29,7 @@ interface Question {
   readonly deadline: NodeJS.Timeout;
 }
 
-/** The controller's side of the process that serves the disks. Once that process has ended, every promise is rejected with `failure`. */
+/** The harness's side of the process that serves the disks. Once that process has ended, every promise is rejected with `failure`. */
 export class DiskServer {
   readonly #settings: DiskSettings;
   readonly #child: ChildProcess;

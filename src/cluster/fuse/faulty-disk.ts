@@ -5,7 +5,7 @@ import { DiskRules } from '../disk-model/index.ts';
 import type { Inode } from './inode.ts';
 import type { SyncMark, Volume } from './volume.ts';
 
-/** If no power cut follows within this time, the disk works again: the controller itself may be waiting for a sync. */
+/** If no power cut follows within this time, the disk works again: the harness itself may be waiting for a sync. */
 const STALL_MAX_MS: Ms = 10_000;
 
 export interface DiskEffects {
@@ -39,7 +39,7 @@ export class FaultyDisk {
   #syncCount = 0;
   #failureCount = 0;
   #lastHandle = 0;
-  /** While this is set, no rule applies: the calls are the controller's. */
+  /** While this is set, no rule applies: the calls are the harness's. */
   isExempt = false;
 
   /** `report` is called before the program learns of an effect. */

@@ -1,4 +1,4 @@
-/** The process that serves the disks of all nodes. It ends with the controller. */
+/** The process that serves the disks of all nodes. It ends with the harness. */
 import { spawn } from 'node:child_process';
 import { renameSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { type Ms, messageOf, type NodeId } from '../../core/index.ts';

@@ -62,13 +62,13 @@ export interface LocalClusterOptions {
   readonly stopTimeoutMs?: Ms;
   /** Every node gets these variables. Their values are masked in its log and trace. */
   readonly secrets?: NodeSecrets;
-  /** The run's folder is removed if the controller is killed: nobody wants to read its logs. */
+  /** The run's folder is removed if the harness is killed: nobody wants to read its logs. */
   readonly isTemporary?: boolean;
   /** See `chooseDiskMethod`. Default: `folder`. */
   readonly diskMethod?: DiskMethod;
   /** Gives each node a clock of its own, so that it can be wrong: see `canSetClocks`. */
   readonly separateClocks?: boolean;
-  /** Gives each node a machine of its own. Default: the nodes share that of the controller. */
+  /** Gives each node a machine of its own. Default: the nodes share that of the harness. */
   readonly machines?: ((options: MachinesOptions) => Machines) | undefined;
   readonly kept?: KeptCluster | undefined;
   /** Path of the compiled guard program. Default: the one of this package. */

@@ -10,7 +10,7 @@ import { ZeroedFiles } from './zeroed-files.ts';
 
 /** Nodes run on for this long after their last sync has ended, like on a disk that is slow at that moment. */
 const STALL_MS: Ms = 25;
-/** A held operation goes on after this time. Its fault, or the controller itself, may be waiting for the disk. */
+/** A held operation goes on after this time. Its fault, or the harness itself, may be waiting for the disk. */
 const HOLD_MAX_MS: Ms = 2000;
 
 interface FuseDisksOptions {

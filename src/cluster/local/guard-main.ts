@@ -1,7 +1,7 @@
 /**
- * The guard is a separate program that starts before any node. It has its own session, so that signals to the controller's terminal or
- * process group do not reach it. It reads a pipe that only the controller holds open. If the pipe ends without the message `done`, the
- * controller has ended early, for whatever reason, and the guard cleans up what it left behind. The guard always ends after the pipe.
+ * The guard is a separate program that starts before any node. It has its own session, so that signals to the harness's terminal or
+ * process group do not reach it. It reads a pipe that only the harness holds open. If the pipe ends without the message `done`, the
+ * harness has ended early, for whatever reason, and the guard cleans up what it left behind. The guard always ends after the pipe.
  */
 
 import { writeSync } from 'node:fs';
@@ -30,7 +30,7 @@ let orderly = false;
 let ended = false;
 let text = '';
 
-// A service manager or a shutdown sends these signals to all processes. The controller ends then too, and the guard must end last.
+// A service manager or a shutdown sends these signals to all processes. The harness ends then too, and the guard must end last.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
 
 process.stdin.setEncoding('utf8');
@@ -92,7 +92,7 @@ function say(line: string): void {
   try {
     writeSync(1, line);
   } catch {
-    // The controller has already ended. The end of the pipe starts the clean-up.
+    // The harness has already ended. The end of the pipe starts the clean-up.
   }
 }
 

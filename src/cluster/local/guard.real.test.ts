@@ -67,14 +67,10 @@ describe('the guard', () => {
       ],
       folders: [join(runFolder, 'work'), outside, runFolder, join(runFolder, '..')],
     };
-    const controller = spawnController(await ground.compile(script, 'controller-left'), [
-      runFolder,
-      ground.guardProgram,
-      JSON.stringify(leftovers),
-    ]);
-    const { guard } = await firstLine(controller);
+    const harness = spawnHarness(await ground.compile(script, 'harness-left'), [runFolder, ground.guardProgram, JSON.stringify(leftovers)]);
+    const { guard } = await firstLine(harness);
     expect(liveGuards()).toEqual([String(guard)]);
-    process.kill(controller.pid ?? 0, 'SIGKILL');
+    process.kill(harness.pid ?? 0, 'SIGKILL');
     await vi.waitUntil(() => liveGuards().length === 0, deadline);
     await vi.waitUntil(() => listed.signalCode === 'SIGKILL' && unlisted.signalCode === 'SIGKILL', deadline);
     expect(existsSync(join(runFolder, 'work'))).toBe(false);
@@ -86,7 +82,7 @@ describe('the guard', () => {
   });
 
   it.each(['SIGKILL', 'SIGINT', 'SIGHUP'] as const)(
-    'cleans up after %s of a controller while one node is paused and another one restarts',
+    'cleans up after %s of a harness while one node is paused and another one restarts',
     async (signal) => {
       const runFolder = ground.runFolder('killed');
       const runId = ownRunId(`killed-${signal}`);
@@ -105,14 +101,14 @@ describe('the guard', () => {
       start('n2', ['silent'], () => {});
       process.stdout.write(JSON.stringify({ states: cluster.nodes.map(cluster.state) }) + '\\n');
     `;
-      const program = await ground.compile(script, `controller-${signal}`);
+      const program = await ground.compile(script, `harness-${signal}`);
       const nodeProgram = join(ground.folder, 'toy-node.mjs');
-      const controller = spawnController(program, [runId, runFolder, ground.guardProgram, nodeProgram]);
-      expect(await firstLine(controller)).toEqual({ states: ['paused', 'starting', 'up'] });
+      const harness = spawnHarness(program, [runId, runFolder, ground.guardProgram, nodeProgram]);
+      expect(await firstLine(harness)).toEqual({ states: ['paused', 'starting', 'up'] });
       // Three nodes, and the child of each that was not killed.
       expect(findProcessesOfRun(runId).length).toBe(5);
       // At the whole group, as a terminal does it.
-      process.kill(signal === 'SIGKILL' ? (controller.pid ?? 0) : -(controller.pid ?? 0), signal);
+      process.kill(signal === 'SIGKILL' ? (harness.pid ?? 0) : -(harness.pid ?? 0), signal);
       await vi.waitUntil(() => findProcessesOfRun(runId).length === 0 && !existsSync(join(runFolder, 'work')), deadline);
       await vi.waitUntil(() => liveGuards().length === 0, deadline);
       expect(existsSync(join(runFolder, 'logs', 'n1.log'))).toBe(true);
@@ -138,7 +134,7 @@ function sleeper(environment: Record<string, string>): ChildProcess {
 }
 
 /** In a group of its own, so that a signal to the group does not reach the tests. */
-function spawnController(program: string, args: readonly string[]): ChildProcess {
+function spawnHarness(program: string, args: readonly string[]): ChildProcess {
   const child = spawn(process.execPath, [program, ...args], { detached: true, stdio: ['ignore', 'pipe', 'inherit'] });
   spawned.push(child);
   return child;
@@ -150,7 +146,7 @@ async function firstLine(child: ChildProcess): Promise<{ guard: number; states: 
     text += chunk;
     if (text.includes('\n')) return JSON.parse(text.slice(0, text.indexOf('\n')));
   }
-  throw new Error(`the controller ended without a line; it said ${text || 'nothing'}`);
+  throw new Error(`the harness ended without a line; it said ${text || 'nothing'}`);
 }
 
 /** Whoever runs the guard program in this file's own folder is a guard of its tests. */

@@ -14,7 +14,7 @@ import { mountsBelow, readStartTime } from './procfs.ts';
 import type { Segment, SharedMemory } from './shared-memory.ts';
 import type { ShellCommand } from './shell-command.ts';
 
-/** The controller's interface to the guard of its run. */
+/** The harness's interface to the guard of its run. */
 export interface Guard {
   readonly pid: number;
   spawned(pid: number, startTime: string | null): void;
@@ -25,7 +25,7 @@ export interface Guard {
   segment(segment: Segment): void;
   /** Adds the program that leads to a host of an attached cluster. */
   transport(pid: number): void;
-  /** The guard runs this command if the controller dies or freezes, until the returned function is called. */
+  /** The guard runs this command if the harness dies or freezes, until the returned function is called. */
   undoLater(title: string, command: ShellCommand): () => void;
   /** The run was closed normally, so the guard ends and cleans up nothing. Calls back when it has ended. */
   done(ended: () => void): void;
@@ -49,11 +49,11 @@ interface GuardOptions {
   readonly runFolder: string;
   /** The whole run folder is temporary. */
   readonly isTemporary?: boolean;
-  /** Temporary folders inside `runFolder`. The guard removes them if the controller cannot. */
+  /** Temporary folders inside `runFolder`. The guard removes them if the harness cannot. */
   readonly folders: readonly string[];
   /** The name of an attached cluster that no other guard on this machine may hold. The error then has the code `targetHeld`. */
   readonly holds?: string;
-  /** Called if the guard has taken the controller for frozen, and has run the commands of `undoLater`. */
+  /** Called if the guard has taken the harness for frozen, and has run the commands of `undoLater`. */
   readonly frozen?: () => void;
   /** Path of the guard program. Default: the built one. */
   readonly program?: string;
@@ -128,7 +128,7 @@ export function startGuard(options: GuardOptions, done: (error: Error | undefine
     },
   };
 
-  // If the guard was killed, messages to it fail. The controller still ends the nodes normally.
+  // If the guard was killed, messages to it fail. The harness still ends the nodes normally.
   child.stdin.on('error', () => {});
   child.stdout.setEncoding('utf8');
   child.stdout.on('data', (chunk: string) => {
@@ -146,7 +146,7 @@ export function startGuard(options: GuardOptions, done: (error: Error | undefine
   send({ type: 'guard', runId, runFolder, isTemporary, folders, holds });
 }
 
-/** PATH is enough to run `node`. The guard gets no other variable of the controller. */
+/** PATH is enough to run `node`. The guard gets no other variable of the harness. */
 function pickPath(): Record<string, string> {
   const path = process.env['PATH'];
   return path === undefined ? {} : { PATH: path };
@@ -160,7 +160,7 @@ function notReady(program: string, got: string): FaultlineError {
   );
 }
 
-/** Messages from the controller to its guard: one JSON object for each line. The first message is `guard`. */
+/** Messages from the harness to its guard: one JSON object for each line. The first message is `guard`. */
 export type GuardMessage =
   /** `folders` are temporary, and removed with their content. The guard removes nothing outside the run's folder. */
   | {
@@ -187,7 +187,7 @@ export type GuardMessage =
 export const GUARD_READY_LINE = '{"guarding":true}\n';
 /** In its place, if another guard holds the name. */
 export const GUARD_HELD_LINE = '{"held":true}\n';
-/** Before the guard undoes the commands of a frozen controller. */
+/** Before the guard undoes the commands of a frozen harness. */
 export const GUARD_FROZEN_LINE = '{"frozen":true}\n';
 
 /** A new process shows its parent's environment for a moment, so one empty scan proves nothing. Two empty scans with this pause do. */
@@ -222,7 +222,7 @@ export async function cleanUp(left: LeftBehind): Promise<void> {
   for (const folder of [publicFolderOf(left.runId), outsideWorkOf(left.runId)]) removeInside('/tmp', folder);
   if (left.isTemporary) return rmSync(left.runFolder, { recursive: true, force: true });
   const survivors = swept.length === 0 ? '' : ` Not ended within ${SWEEP_MAX_MS} ms: ${swept.join(', ')}.`;
-  const summary = `The controller ended without closing the run. Killed: ${list(killed)}. Removed: ${list(removed)}.${survivors}`;
+  const summary = `The harness ended without closing the run. Killed: ${list(killed)}. Removed: ${list(removed)}.${survivors}`;
   report(left.runFolder, [summary, ...undone].join(' '));
 }
 
@@ -230,7 +230,7 @@ export async function cleanUp(left: LeftBehind): Promise<void> {
 export async function undoForFrozen({ processes, target, runFolder }: LeftBehind): Promise<void> {
   const firsts = [...processes].map(([pid, startTime]) => ({ pid, startTime }));
   new ProcessTree(firsts, () => false).signal('SIGKILL');
-  report(runFolder, ['The controller stood still.', ...(await target.undoAll())].join(' '));
+  report(runFolder, ['The harness stood still.', ...(await target.undoAll())].join(' '));
 }
 
 /** A temporary folder of the run that every user can reach, unlike TMPDIR or the results folder. */

@@ -1,6 +1,6 @@
 /**
  * The guard's part in a run on an attached cluster. It holds the cluster's name on this machine, and ends the faults that are commands
- * when the controller dies or freezes. It frees the name only afterwards, so no run begins during the fault of another.
+ * when the harness dies or freezes. It frees the name only afterwards, so no run begins during the fault of another.
  */
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ import type { FirstProcess } from './process-tree.ts';
 import { readStartTime } from './procfs.ts';
 import { describeFailure, runShellCommand, type ShellCommand } from './shell-command.ts';
 
-/** While a command waits to be undone, the controller sends a heartbeat this often. It counts as frozen after so many silent periods. */
+/** While a command waits to be undone, the harness sends a heartbeat this often. It counts as frozen after so many silent periods. */
 export const BEAT_MS: Ms = 1000;
 const SILENT_BEATS_MAX = 5;
 /** The guard of a killed run may still be undoing its faults. */
@@ -37,7 +37,7 @@ export class GuardedTarget {
     this.#silentBeats = 0;
   }
 
-  /** Periods are counted, so a machine that was suspended has no frozen controller. */
+  /** Periods are counted, so a machine that was suspended has no frozen harness. */
   watch(frozen: () => void): void {
     const tick = (): void => {
       this.#silentBeats = this.undos.size === 0 ? 0 : this.#silentBeats + 1;
@@ -50,7 +50,7 @@ export class GuardedTarget {
   undoAll(): Promise<string[]> {
     const results = [...this.undos.values()].map(async ({ title, command }) => {
       const result = await runShellCommand(command);
-      // The output may have secrets, which only the controller knows.
+      // The output may have secrets, which only the harness knows.
       return result.failure === undefined
         ? `Ran ${title}.`
         : `Failed: ${title} ${describeFailure({ ...result, output: '', errorOutput: '' })}.`;

@@ -1,6 +1,6 @@
 /**
  * A cluster of real processes behind fault proxies, with real sockets and a real disk. It needs neither root nor containers. A guard
- * process cleans up everything, even if the controller is killed.
+ * process cleans up everything, even if the harness is killed.
  */
 
 export {

@@ -1,5 +1,5 @@
 /**
- * A program that the controller talks to on its standard streams, and that is no node: no fault affects it, and it needs no cluster. It has
+ * A program that the harness talks to on its standard streams, and that is no node: no fault affects it, and it needs no cluster. It has
  * the marks of its run, by which the guard finds it. Its standard error becomes a log of the run.
  */
 import { existsSync, mkdirSync } from 'node:fs';
@@ -28,7 +28,7 @@ export interface LineProcessOptions {
 }
 
 export interface LineProcess {
-  /** Returns the number of bytes that wait in the controller, because the program has not read those before them. */
+  /** Returns the number of bytes that wait in the harness, because the program has not read those before them. */
   write(text: string): number;
   lastLines(): string[];
   /** Ends its input, and kills it with its descendants unless it exits soon. Resolves to an error if its log is incomplete. */

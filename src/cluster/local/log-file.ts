@@ -280,7 +280,7 @@ export function followTraces(files: ReadonlyMap<NodeId, string>, clock: Clock, o
   };
 }
 
-/** How often the nodes' output is filtered and copied to the run's folder. A kill of the controller loses at most this much. */
+/** How often the nodes' output is filtered and copied to the run's folder. A kill of the harness loses at most this much. */
 const COPY_EVERY_MS: Ms = 100;
 
 /** The files that one node's process writes. */
@@ -309,14 +309,14 @@ interface NodeOutputsOptions {
   readonly filter?: (line: string) => string;
   /** Whether the filter knows no secret so far. Default: false. */
   readonly isEmpty?: (() => boolean) | undefined;
-  /** For nodes that cannot see the controller in /proc. They open their traces themselves. */
+  /** For nodes that cannot see the harness in /proc. They open their traces themselves. */
   readonly expose?: Machines['expose'] | undefined;
 }
 
 /**
- * Nodes write their traces directly to files, not through the controller: neither waits for the other, and a kill of the
- * controller loses nothing. Their logs pass a `LogPipe`. If the output may contain secrets, it goes to files without a name, and only filtered copies are kept. So
- * no secret stays on disk, whichever process is killed.
+ * Nodes write their traces directly to files, not through the harness: neither waits for the other, and a kill of the
+ * harness loses nothing. Their logs pass a `LogPipe`. If the output may contain secrets, it goes to files without a name, and only filtered
+ * copies are kept. So no secret stays on disk, whichever process is killed.
  */
 export function openNodeOutputs(options: NodeOutputsOptions): NodeOutputs {
   const { runFolder, nodes, clock, filter, isEmpty = () => false } = options;

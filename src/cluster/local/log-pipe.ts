@@ -1,6 +1,6 @@
 /**
- * A process writes its output to a pipe, and the controller appends it to the log. If the process had the file itself, `echo >/dev/stdout`
- * would open that file again and truncate it. The controller also learns when each line was written.
+ * A process writes its output to a pipe, and the harness appends it to the log. If the process had the file itself, `echo >/dev/stdout`
+ * would open that file again and truncate it. The harness also learns when each line was written.
  */
 import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 import { Socket, type SocketConstructorOpts } from 'node:net';

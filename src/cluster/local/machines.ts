@@ -1,6 +1,6 @@
 /**
  * What a world adds if it gives each node a machine of its own: an address, and a place where its processes run. Without it, all nodes
- * share the controller's loopback interface, and all their traffic passes the proxies.
+ * share the harness's loopback interface, and all their traffic passes the proxies.
  */
 import type { Socket } from 'node:net';
 import type {
@@ -28,7 +28,7 @@ export type PortLink = Link & { readonly port: number | string };
 export interface Machines {
   /** Builds the network. Called once, when the proxies are open and before any node starts. */
   connect(wiring: Wiring, done: Done): void;
-  /** The address on which the node's programs listen, and at which the controller dials them. */
+  /** The address on which the node's programs listen, and at which the harness dials them. */
   hostOf(node: NodeId): string;
   /** How a proxy dials a port of the node on behalf of `dialler`. */
   route(dialler: Endpoint, node: NodeId, port: number): Address;
@@ -48,7 +48,7 @@ export interface Machines {
   wrap(node: NodeId, command: NodeCommand): ProgramCommand;
   /** What the node's latest command with an image runs in. */
   containerOf(node: NodeId): Container | undefined;
-  /** Returns a path by which the controller and the nodes, and nobody else, can still open this temporary file once it is deleted. */
+  /** Returns a path by which the harness and the nodes, and nobody else, can still open this temporary file once it is deleted. */
   readonly expose: (file: string) => string;
   /** Whether a command has started this process on the node's machine, directly or not. */
   runs(node: NodeId, pid: number): boolean;
@@ -104,7 +104,7 @@ export interface Wiring {
   readonly portPool: PortPool;
 }
 
-/** A port of the controller's loopback interface that leads to a port of a node. */
+/** A port of the harness's loopback interface that leads to a port of a node. */
 export interface ProxyPort {
   readonly port: number;
   readonly node: NodeId;

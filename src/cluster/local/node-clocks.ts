@@ -75,7 +75,7 @@ interface NodeClocksOptions {
   readonly folder: string;
   readonly runId: string;
   readonly clock: Clock;
-  /** The nodes cannot see the controller in /proc, so the library must be in the public folder. */
+  /** The nodes cannot see the harness in /proc, so the library must be in the public folder. */
   readonly isPublic?: boolean;
   /** Whether the node can read its clock at present. */
   isRunning(node: NodeId): boolean;

@@ -55,7 +55,7 @@ export interface NodeContext {
   readonly clock: Clock;
   readonly guard: Guard;
   readonly sharedMemory?: SharedMemory;
-  /** Absent: the node runs on the controller's machine. */
+  /** Absent: the node runs on the harness's machine. */
   readonly machines?: Machines | undefined;
   /** The host of each node's ports. Default: 127.0.0.1. */
   readonly hosts?: Readonly<Record<NodeId, string>>;

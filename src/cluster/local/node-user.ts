@@ -9,11 +9,11 @@ export interface NodeUser {
   readonly uid: number;
   readonly gid: number;
   readonly home: string;
-  /** The controller's working folder, or `/` if the user may not enter it. */
+  /** The harness's working folder, or `/` if the user may not enter it. */
   readonly cwd: string;
 }
 
-/** Undefined if the nodes run as the controller's user. */
+/** Undefined if the nodes run as the harness's user. */
 export function findNodeUser(name: string | undefined): NodeUser | undefined {
   if (name === undefined || process.getuid?.() !== 0) return undefined;
   const { status, stdout } = spawnSync('getent', ['passwd', '--', name], { encoding: 'utf8' });

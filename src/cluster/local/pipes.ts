@@ -11,7 +11,7 @@ import type { NodeUser } from './node-user.ts';
 
 const { O_RDONLY, O_WRONLY, O_NONBLOCK } = constants;
 
-/** The controller's ends. */
+/** The harness's ends. */
 export interface Pipes {
   readonly input: Writable;
   readonly output: Readable;

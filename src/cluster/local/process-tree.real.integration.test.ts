@@ -67,7 +67,7 @@ describe.each([
     expect([isAlive(child), isAlive(other.pid)]).toEqual([false, true]);
   });
 
-  it('is found by the run alone, as after a kill of the controller', async () => {
+  it('is found by the run alone, as after a kill of the harness', async () => {
     await sweepRun(runId, new SharedMemory());
     expect(isAlive(child)).toBe(false);
   });

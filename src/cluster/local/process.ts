@@ -87,11 +87,11 @@ export interface SpawnOptions {
   /** Written to the log before the output of this process. */
   readonly heading: string;
   readonly sharedMemory?: SharedMemory | undefined;
-  /** Default: the controller's user. */
+  /** Default: the harness's user. */
   readonly user?: NodeUser | undefined;
   /** Returns the command that runs the program on the node's own machine. It then also changes the user. */
   readonly wrap?: ((command: NodeCommand) => ProgramCommand) | undefined;
-  /** If given, the controller writes its standard input and reads its standard output, through pipes that it makes in this folder. */
+  /** If given, the harness writes its standard input and reads its standard output, through pipes that it makes in this folder. */
   readonly pipeFolder?: string | undefined;
   /** Whether a process runs on the node's own machine. Such a process belongs to this program if it has lost all marks of the run. */
   readonly isOnMachine?: ((pid: number) => boolean) | undefined;
@@ -102,7 +102,7 @@ export interface SpawnOptions {
 }
 
 /**
- * Spawns a node in its own session, so that Ctrl-C reaches only the controller.
+ * Spawns a node in its own session, so that Ctrl-C reaches only the harness.
  *
  * When the first process ends, the node no longer serves, and the rest is killed. The exception is a daemon: if the first process ends with
  * code 0 while the node starts or while a descendant listens, the node lives as long as any descendant.
@@ -250,7 +250,7 @@ function commandToSpawn({ node, command, environment, user, wrap }: SpawnOptions
   return { ...(wrap?.(program) ?? program), ...cwd, env: { ...inherited(user), TZ: 'UTC', ...own, ...marks } };
 }
 
-/** Settings of the machine that a node may need. Nodes get no other variable of the controller. */
+/** Settings of the machine that a node may need. Nodes get no other variable of the harness. */
 const inheritedVariables = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'UV_THREADPOOL_SIZE'];
 
 function inherited(user: NodeUser | undefined): Record<string, string> {
@@ -260,7 +260,7 @@ function inherited(user: NodeUser | undefined): Record<string, string> {
     if (value !== undefined) environment[name] = value;
   }
   if (user === undefined) return environment;
-  // The controller's temporary folder may be private.
+  // The harness's temporary folder may be private.
   delete environment['TMPDIR'];
   return { ...environment, HOME: user.home, USER: user.name, LOGNAME: user.name };
 }

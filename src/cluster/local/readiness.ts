@@ -365,7 +365,7 @@ async function runCommand(probe: ProbeCommand, node: ProbedNode, signal: AbortSi
     maxBuffer: ANSWER_BYTES_MAX,
     cancelSignal: signal,
     forceKillAfterDelay: 100,
-    // After a `kill -9` of the controller, the guard finds the command by the run's id.
+    // After a `kill -9` of the harness, the guard finds the command by the run's id.
     env: { ...env, [RUN_VARIABLE]: node.runId },
   });
   if (result.exitCode === 0) return { answer: jsonOrText(result.stdout) };

@@ -50,7 +50,7 @@ async function identifyFile(name: string): Promise<FileIdentity | undefined> {
   if (!stats.isFile() && !stats.isDirectory()) return undefined;
   const file = await open(name, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
-    // `realpath` would resolve the name among the controller's mounts.
+    // `realpath` would resolve the name among the harness's mounts.
     const path = await readlink(`/proc/self/fd/${file.fd}`);
     if (!path.startsWith('/') || path.startsWith('/proc/')) return undefined;
     if (stats.isDirectory()) return { path, version: 'folder' };

@@ -30,7 +30,7 @@ export interface ShellResult {
   readonly errorOutput: string;
 }
 
-/** The guard ends a command that still runs when the controller dies. */
+/** The guard ends a command that still runs when the harness dies. */
 interface ProcessListener {
   spawned(pid: number, startTime: string | null): void;
   ended(pid: number): void;

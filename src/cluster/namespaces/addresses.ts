@@ -32,7 +32,7 @@ export class Addresses {
     return [`10.${this.id}.0.0/16`, ...this.#fixed.values()];
   }
 
-  /** The controller's own address. */
+  /** The harness's own address. */
   get router(): string {
     return `10.${this.id}.0.${NODES_MAX + 1}`;
   }

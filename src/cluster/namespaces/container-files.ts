@@ -1,7 +1,7 @@
 /**
  * The files of containers. Volumes are folders on the node's disk. All else that a container writes, to its image or to a folder of the
  * user's, goes to the upper layer of an overlay, and lasts for the run. These layers are in memory: the kernel refuses FUSE and overlays for
- * them, and also a folder inside the lower layer, as the results often are. So they also end with the controller, however it ends.
+ * them, and also a folder inside the lower layer, as the results often are. So they also end with the harness, however it ends.
  */
 import { spawnSync } from 'node:child_process';
 import {

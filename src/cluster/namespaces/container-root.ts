@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { AT_FDCWD, fork, ignoringChangesOfIds, type SystemCall } from './system-calls.ts';
 
 export interface Binding {
-  /** A path of the controller, without symbolic links. */
+  /** A path of the harness, without symbolic links. */
   readonly source: string;
   readonly target: string;
   readonly isFile?: boolean;

@@ -9,7 +9,7 @@ import type { Addresses } from './addresses.ts';
 import { blackholeRules } from './blackholes.ts';
 import { runNft } from './tools.ts';
 
-/** The chains that send all packets of the router to the chain `cuts`. The controller's own connections are those of clients. */
+/** The chains that send all packets of the router to the chain `cuts`. The harness's own connections are those of clients. */
 export const cutChains = `
   chain cuts {}
   chain forwarded { type filter hook forward priority 0; jump cuts; }

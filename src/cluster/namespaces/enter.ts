@@ -1,5 +1,5 @@
 /**
- * Clients and proxies run in the controller, so the controller itself must be in the private network. Node cannot change the namespaces of a
+ * Clients and proxies run in the harness, so the harness itself must be in the private network. Node cannot change the namespaces of a
  * running process, so a command that needs them starts again inside.
  *
  * An ordinary user gets a user namespace in which the user keeps the own id, because some programs refuse to run as root. Root needs none,
@@ -36,7 +36,7 @@ export function shellInNamespaces(): string {
   return `nsenter --target ${process.pid}${isRoot() ? '' : ' --user --preserve-credentials'} --net --mount`;
 }
 
-/** Runs a command in new namespaces, as the controller would run it. Returns the first line of its errors if it fails. */
+/** Runs a command in new namespaces, as the harness would run it. Returns the first line of its errors if it fails. */
 export function tryInNamespaces(command: readonly string[]): true | string {
   const { file, args } = commandInNamespaces(command);
   const { status, stderr, error } = spawnSync(file, args, { env: toolEnvironment(), encoding: 'utf8', timeout: TOOL_MAX_MS });

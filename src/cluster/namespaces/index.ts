@@ -1,6 +1,6 @@
 /**
  * Gives each node of a cluster of real processes a machine of its own, without root: an IP address, a host name, and a PID namespace that ends
- * with the node. The controller runs in a private network namespace, which is the router between the nodes and has no route to the outside.
+ * with the node. The harness runs in a private network namespace, which is the router between the nodes and has no route to the outside.
  */
 
 export {

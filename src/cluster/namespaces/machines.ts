@@ -102,7 +102,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower
       const { file, args, cwd } = command;
       const user = userOf(node);
       const namespaces = [...namespacesOf(boots.get(node)?.holder.pid), cwd === undefined ? '--wd' : `--wd=${cwd}`];
-      // The controller of an ordinary user has all capabilities in its namespaces, and nodes must not inherit them.
+      // The harness of an ordinary user has all capabilities in its namespaces, and nodes must not inherit them.
       const privileges = user === undefined ? ['--inh-caps=-all'] : [`--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'];
       return { file: pathOf('nsenter'), args: [...namespaces, '--', pathOf('setpriv'), ...privileges, '--', file, ...args] };
     },

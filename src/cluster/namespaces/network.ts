@@ -1,5 +1,5 @@
 /**
- * The private network: each node has a network namespace, joined by a veth pair to that of the controller, which routes between them.
+ * The private network: each node has a network namespace, joined by a veth pair to that of the harness, which routes between them.
  *
  * A service that declares its ports uses the nodes' own addresses. If the plan needs proxies, the router redirects these ports to them.
  *
@@ -21,7 +21,7 @@ import type { Traffic } from './traffic.ts';
 export const LOOPBACK = '127.0.0.1';
 /** That of the loopback interface: a program that dials 127.0.0.1 sends packets of this size. */
 const MTU = 65_535;
-/** Ports that the kernel chooses. The controller and each node have a range of their own, so that each such port has one owner. */
+/** Ports that the kernel chooses. The harness and each node have a range of their own, so that each such port has one owner. */
 const ROUTER_PORTS = [32_768, 44_999] as const;
 const NODE_PORTS = [45_000, 65_535] as const;
 
@@ -54,7 +54,7 @@ const optionalSettings = {
 export interface Network {
   /** A process in the node's network and UTS namespaces. */
   pidOf(node: NodeId): number;
-  /** The port of the controller's loopback interface that leads to the node's client port. Only for a system without declared ports. */
+  /** The port of the harness's loopback interface that leads to the node's client port. Only for a system without declared ports. */
   clientPortOf(node: NodeId): number | undefined;
   listens(node: NodeId, ports: Required<Listening>): Promise<void>;
   /** Rejects if a part cannot be built. `close` removes the others. */
@@ -128,7 +128,7 @@ export function createNetwork(options: NetworkOptions, addresses: Addresses, tra
         try {
           step();
         } catch {
-          // What is left ends with the controller's namespaces.
+          // What is left ends with the harness's namespaces.
         }
       }
       await Promise.all([...holders.values()].map((holder) => holder.end()));
@@ -177,7 +177,7 @@ export function createNetwork(options: NetworkOptions, addresses: Addresses, tra
     runTool('ip', ['-force', '-batch', '-'], `${[...own, ...toNodes].join('\n')}\n`);
   }
 
-  /** Mounts a file over /etc/hosts, for the controller and the nodes. The host's own names stay known. */
+  /** Mounts a file over /etc/hosts, for the harness and the nodes. The host's own names stay known. */
   function nameHosts(): void {
     const file = join(folder, 'hosts');
     writeFileSync(file, `${hostLines(system, addresses)}${readFileSync('/etc/hosts', 'utf8')}`);
@@ -307,12 +307,12 @@ function routerRules(layout: Layout): string {
   const toOwners = (address: string): string[] => onLoopback.map((node) => `ip daddr ${address} jump ${chainOf(nodes, node)}`);
   const toProxies = onLoopback.length === 0 ? [] : [`ip daddr ${router} meta l4proto tcp dnat to ${LOOPBACK}`];
   const ofNodes = [...toOwners(router), ...toProxies, ...(traffic.proxiesPeers ? ['jump proxies'] : [])];
-  const ofController = [...toOwners(LOOPBACK), ...(traffic.proxiesClients ? [`ip saddr ${clients} jump proxies`] : [])];
+  const ofHarness = [...toOwners(LOOPBACK), ...(traffic.proxiesClients ? [`ip saddr ${clients} jump proxies`] : [])];
   return `table ip ${rules} {
       ${cutChains}
       ${chains.join('\n')}
       chain arriving { type nat hook prerouting priority -100;\n${ofNodes.join('\n')}\n}
-      chain dialled { type nat hook output priority -100;\n${ofController.join('\n')}\n}
+      chain dialled { type nat hook output priority -100;\n${ofHarness.join('\n')}\n}
       chain leaving {
         type nat hook postrouting priority 100;
         ${nodes.map((node) => `ip saddr ${addresses.standInFor(node)} snat to ${addresses.node(node)}`).join('\n')}

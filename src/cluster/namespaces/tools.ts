@@ -76,7 +76,7 @@ export function namespacesOf(pid: number | undefined): string[] {
   return [`--target=${pid}`, '--net', '--uts', '--ipc', '--mount', `--pid=/proc/${pid}/ns/pid_for_children`];
 }
 
-/** A process that keeps namespaces alive. It ends when its standard input closes, and so with the controller, even after kill -9. */
+/** A process that keeps namespaces alive. It ends when its standard input closes, and so with the harness, even after kill -9. */
 export interface Holder {
   readonly pid: number;
   /** Rejects if the process ends before its script has succeeded. */

@@ -15,7 +15,7 @@ const startedAt = new Date('2026-11-29T18:30:45.482Z');
 const kill = (id: string, node: string, atMs: number): FaultStep => ({ id, kind: 'kill', target: [node], when: { atMs }, forMs: 300 });
 const plan: Plan = { ...simulatedPlan, faults: [kill('f1', 'n1', 500), kill('f2', 'n2', 1500), kill('f3', 'n3', 2500)] };
 
-/** Writes the folder of a run whose controller was killed while the second fault was active. */
+/** Writes the folder of a run whose harness was killed while the second fault was active. */
 function leaveBrokenOff(): { readonly dir: string; readonly history: readonly HistoryEvent[] } {
   const { history: complete } = runPlan(plan);
   const end = complete.findIndex(({ f, value }) => f === 'fault-begin' && (value as { readonly id: string }).id === 'f2');
@@ -26,7 +26,7 @@ function leaveBrokenOff(): { readonly dir: string; readonly history: readonly Hi
   return { dir: writer.dir, history };
 }
 
-describe('a run whose controller was killed', () => {
+describe('a run whose harness was killed', () => {
   const { dir, history } = leaveBrokenOff();
 
   it('has faults and duration from its history, and the start time from its folder', () => {

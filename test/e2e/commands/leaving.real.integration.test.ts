@@ -28,12 +28,12 @@ ${kills.join('')}`,
 describe('a run that is ended early', () => {
   it('leaves no process or socket if it is killed while a node is paused and another starts, and can be checked', async () => {
     const { child, ended } = startCli(folder.path, ['run', suite]);
-    const controller = child.pid ?? 0;
-    await freezeInRestart(controller);
+    const harness = child.pid ?? 0;
+    await freezeInRestart(harness);
     expect(stateOf(nodeProcess(folder.path, 'n1')?.pid ?? 0)).toBe('T');
-    const guard = guardOf(controller) ?? 0;
+    const guard = guardOf(harness) ?? 0;
     const pids = processesOf(folder.path).map(Number);
-    const sockets = listeningSockets([controller, ...pids]);
+    const sockets = listeningSockets([harness, ...pids]);
     expect([pids.length, stateOf(guard)]).toEqual([3, 'S']);
     // Two sockets of each running node, and those of the proxies.
     expect(sockets.length).toBeGreaterThan(4);
@@ -111,16 +111,16 @@ describe('a run that is ended early', () => {
 });
 
 /**
- * Stops the controller while n1 is paused and n2 is restarting: the new process of n2 exists, and the history does not contain the end of
- * the kill yet. If the controller was stopped too late, it continues, and the next restart is tried.
+ * Stops the harness while n1 is paused and n2 is restarting: the new process of n2 exists, and the history does not contain the end of
+ * the kill yet. If the harness was stopped too late, it continues, and the next restart is tried.
  */
-async function freezeInRestart(controller: number): Promise<void> {
+async function freezeInRestart(harness: number): Promise<void> {
   for (let boot = 2; ; boot += 1) {
     await until(`start ${boot} of n2`, () => (nodeProcess(folder.path, 'n2')?.boot ?? 0) >= boot);
-    process.kill(controller, 'SIGSTOP');
-    await until('the controller to be stopped', () => stateOf(controller) === 'T');
+    process.kill(harness, 'SIGSTOP');
+    await until('the harness to be stopped', () => stateOf(harness) === 'T');
     if (activeFaults().join() === 'pause n1,kill n2') return;
-    process.kill(controller, 'SIGCONT');
+    process.kill(harness, 'SIGCONT');
   }
 }
 

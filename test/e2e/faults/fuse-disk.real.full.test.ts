@@ -111,7 +111,7 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
 
   it.each([
     ['kill -9 of the disks', 'server', 'SIGKILL', ['broken']],
-    ['kill -9 of the controller', 'controller', 'SIGKILL', [undefined, 'broken', 'inconclusive']],
+    ['kill -9 of the harness', 'harness', 'SIGKILL', [undefined, 'broken', 'inconclusive']],
     ['Ctrl-C', 'command', 'SIGINT', ['inconclusive']],
   ] as const)('leaves nothing after %s, while a node waits for a sync', async (_, victim, signal, outcomes) => {
     const slow = { kind: 'slow-disk', target: 'n1', latency: '9m', on: response(20) };
@@ -123,7 +123,7 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
       all.filter(({ parent }) => parent === pid).flatMap((each) => [each, ...below(each.pid)]);
     const started = below(child.pid);
     const server = started.find(({ pid }) => orUndefined(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8'))?.includes('fuse/server-main'));
-    process.kill(Number({ server: server?.pid, controller: server?.parent, command: child.pid }[victim]), signal);
+    process.kill(Number({ server: server?.pid, harness: server?.parent, command: child.pid }[victim]), signal);
 
     expect((await ended).code).not.toBe(1);
     await until('all processes to end', () => started.every(({ pid }) => readThreadStates(pid).every((state) => state === 'Z')));

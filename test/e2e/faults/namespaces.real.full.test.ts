@@ -144,7 +144,7 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
   it.each([
     ['Ctrl-C', (outer: number) => process.kill(-outer, 'SIGINT')],
     ['kill -9 of the command', (outer: number) => process.kill(outer, 'SIGKILL')],
-    ['kill -9 of the controller inside', (_: number, inner: number) => process.kill(inner, 'SIGKILL')],
+    ['kill -9 of the harness inside', (_: number, inner: number) => process.kill(inner, 'SIGKILL')],
     ['kill -9 of both', (outer: number) => process.kill(-outer, 'SIGKILL')],
   ])('leaves nothing after %s, while a node is paused and another cut off', async (_, end) => {
     const cwd = newFolder();
@@ -157,7 +157,7 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
     const isPaused = ({ pid }: ProcessEntry) => readThreadStates(pid).length > 1 && readThreadStates(pid).every((state) => state === 'T');
     await until('the pause', () => descendantsOf(child.pid).some(isPaused));
     const started = descendantsOf(child.pid);
-    // The controller, its guard, and for each node its program and the processes that keep its namespaces.
+    // The harness, its guard, and for each node its program and the processes that keep its namespaces.
     expect(started.length).toBeGreaterThan(2 + 3 * 4);
 
     end(Number(child.pid), Number(started[0]?.pid));
@@ -169,7 +169,7 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
     expect((await runBuilt(cwd, 'check', 'results/latest')).code).not.toBe(1);
   });
 
-  it.skipIf(!hasProgram('cc'))('lets clock faults reach a node that cannot see the controller', async () => {
+  it.skipIf(!hasProgram('cc'))('lets clock faults reach a node that cannot see the harness', async () => {
     const cwd = newFolder();
     const faults = 'nemesis: { schedule: [{ kind: clock, target: n1, offset: 1h, at: 0s, for: 100ms }] }';
     const suite = writeSuite(cwd, `system: ${JSON.stringify(fixture('system.mjs'))}\nrate: 10\ntimeLimit: 2s\n${faults}`);

@@ -1,9 +1,9 @@
-/** Whatever happens to the controller, the connection or the agent, a host becomes whole again. `TestHosts` checks that after each test. */
+/** Whatever happens to the harness, the connection or the agent, a host becomes whole again. `TestHosts` checks that after each test. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../../../src/test-wait.ts';
-import type { Order } from './test-controller.ts';
+import type { Order } from './test-harness.ts';
 import { errorWith, TestHosts, transports } from './test-hosts.ts';
 
 describe.for(transports)('a host over $transport', ({ transport, isMissing }) => {
@@ -11,14 +11,14 @@ describe.for(transports)('a host over $transport', ({ transport, isMissing }) =>
   const hosts = new TestHosts(transport);
 
   describe.for(['cut', 'pause', 'kill'] as const)('in the middle of a %s', (fault) => {
-    it('is whole after SIGKILL of the controller', async () => {
-      const { child } = await startController(fault);
+    it('is whole after SIGKILL of the harness', async () => {
+      const { child } = await startHarness(fault);
       child.kill('SIGKILL');
       await hosts.expectWhole();
     });
 
-    it('is whole after SIGSTOP of the controller, whose later commands do nothing', async () => {
-      const { child, output } = await startController(fault);
+    it('is whole after SIGSTOP of the harness, whose later commands do nothing', async () => {
+      const { child, output } = await startHarness(fault);
       child.kill('SIGSTOP');
       await hosts.expectWhole();
       child.kill('SIGCONT');
@@ -27,7 +27,7 @@ describe.for(transports)('a host over $transport', ({ transport, isMissing }) =>
     });
 
     it('is whole after a cut of the connection', async () => {
-      const { output } = await startController(fault);
+      const { output } = await startHarness(fault);
       await hosts.lab.cut('n1');
       try {
         await hosts.expectWhole();
@@ -38,14 +38,14 @@ describe.for(transports)('a host over $transport', ({ transport, isMissing }) =>
     });
 
     it('is whole after SIGKILL of the agent', async () => {
-      const { output } = await startController(fault);
+      const { output } = await startHarness(fault);
       await hosts.on(`kill -KILL ${(await findWatchdog()).parent}`);
       await hosts.expectWhole();
       await expect.poll(output).toContain('lost the host of n1');
     });
 
     it('is made whole by the next run if the watchdog was killed too', async () => {
-      await startController(fault);
+      await startHarness(fault);
       await killAgentAndWatchdog();
       await expectFault(fault);
       await (await hosts.open({ runId: 'second' })).close();
@@ -68,8 +68,8 @@ describe.for(transports)('a host over $transport', ({ transport, isMissing }) =>
     await expect.poll(() => hosts.losses).toMatchObject([errorWith('host-lost', 'watchdog there was killed')]);
   });
 
-  it.for(['SIGKILL', 'SIGSTOP'] as const)('admits a run right after %s of the controller', async (signal) => {
-    const { child } = await startController('pause');
+  it.for(['SIGKILL', 'SIGSTOP'] as const)('admits a run right after %s of the harness', async (signal) => {
+    const { child } = await startHarness('pause');
     child.kill(signal);
     await hosts.open({ runId: 'second' });
     expect(await hosts.nodeStates()).toBe('SSS');
@@ -112,9 +112,9 @@ describe.for(transports)('a host over $transport', ({ transport, isMissing }) =>
     await hosts.on(`kill -CONT ${pid}`);
   });
 
-  async function startController(fault: Order['fault']): Promise<{ child: ChildProcess; output(): string }> {
+  async function startHarness(fault: Order['fault']): Promise<{ child: ChildProcess; output(): string }> {
     const order: Order = { settings: hosts.settings, node: hosts.node, fault, peerAddress: hosts.lab.addresses['n2'] ?? '' };
-    const script = fileURLToPath(new URL('./test-controller.ts', import.meta.url));
+    const script = fileURLToPath(new URL('./test-harness.ts', import.meta.url));
     const [file = '', ...args] = [...hosts.lab.enter, process.execPath, '--import', 'tsx', script, JSON.stringify(order)];
     const child = spawn(file, args);
     onTestFinished(() => void child.kill('SIGKILL'));

@@ -114,7 +114,7 @@ setInterval(() => {
 `;
   const forms = [token, Buffer.from(`user:${token}`).toString('base64').slice(8, -4), Buffer.from(token).toString('hex')];
 
-  async function startChatty(): Promise<{ controller: number; ended: Promise<CliResult>; cwd: string }> {
+  async function startChatty(): Promise<{ harness: number; ended: Promise<CliResult>; cwd: string }> {
     const cwd = join(folder.path, `chatty ${readdirSync(folder.path).length}`);
     mkdirSync(cwd);
     writeFileSync(join(cwd, 'chatty.cjs'), chatty);
@@ -127,7 +127,7 @@ setInterval(() => {
         (node) => has(join(latestRun(cwd), 'logs', `${node}.log`)) && has(join(latestRun(cwd), 'trace', `${node}.jsonl`)),
       ),
     );
-    return { controller: child.pid ?? 0, ended, cwd };
+    return { harness: child.pid ?? 0, ended, cwd };
   }
 
   function expectNoSecretIn(cwd: string): void {
@@ -137,8 +137,8 @@ setInterval(() => {
   }
 
   it('stores no secret if nodes, guard and harness are killed at once', async () => {
-    const { controller, ended, cwd } = await startChatty();
-    const all = [guardOf(controller) ?? 0, controller, ...processesOf(cwd).map(Number)];
+    const { harness, ended, cwd } = await startChatty();
+    const all = [guardOf(harness) ?? 0, harness, ...processesOf(cwd).map(Number)];
     expect(all).toHaveLength(5);
     for (const pid of all) process.kill(pid, 'SIGKILL');
     await ended;
@@ -147,8 +147,8 @@ setInterval(() => {
   });
 
   it('stores no secret if only the harness is killed, and keeps the logs of the nodes', async () => {
-    const { controller, ended, cwd } = await startChatty();
-    process.kill(controller, 'SIGKILL');
+    const { harness, ended, cwd } = await startChatty();
+    process.kill(harness, 'SIGKILL');
     await ended;
     await until('the guard to remove the working folder', () => !existsSync(join(latestRun(cwd), 'work')));
     expectNoSecretIn(cwd);

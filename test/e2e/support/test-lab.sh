@@ -13,7 +13,7 @@ start_ssh_hosts() {
   ssh-keygen -q -t ed25519 -N '' -f host-key
   echo "* $(cat host-key.pub)" > known-hosts
   ip link add lab type bridge
-  ip address add "$(cat controller.address)/24" dev lab
+  ip address add "$(cat harness.address)/24" dev lab
   ip link set lab up
   for host in "$@"; do
     ip netns add "$host"
@@ -37,7 +37,7 @@ start_podman_hosts() {
   for folder in /var/lib /var/cache /dev/shm; do mount -t tmpfs lab $folder; done
   mount -r -t cgroup2 lab /sys/fs/cgroup
   export CONTAINERS_CONF="$lab/podman.conf" TMPDIR=/run
-  podman network create --disable-dns --subnet "$(cat subnet)" --gateway "$(cat controller.address)" lab > /dev/null
+  podman network create --disable-dns --subnet "$(cat subnet)" --gateway "$(cat harness.address)" lab > /dev/null
   make_image /var/lib/image
   for host in "$@"; do
     root=/var/lib/root-$host
@@ -66,12 +66,12 @@ make_image() {
 
 "start_${transport}_hosts" "$@" < /dev/null
 
-# Packets between the controller and the addresses in this set are dropped.
+# Packets between the harness and the addresses in this set are dropped.
 nft -f - << END
 table ip lab {
   set cut { type ipv4_addr; }
   chain received { type filter hook input priority 0; ip saddr @cut drop; }
-  chain sent { type filter hook postrouting priority 0; ip saddr $(cat controller.address) ip daddr @cut drop; }
+  chain sent { type filter hook postrouting priority 0; ip saddr $(cat harness.address) ip daddr @cut drop; }
 }
 END
 

@@ -28,7 +28,7 @@ export interface Lab {
   /** n1, n2, and so on. Each is also the name of its host, whose mark is `lab`. */
   readonly nodes: readonly string[];
   readonly addresses: Readonly<Record<string, string>>;
-  readonly controllerAddress: string;
+  readonly harnessAddress: string;
   /** Runs its further arguments in the lab's network, with the same pid and files. The program is killed when its parent ends. */
   readonly enter: readonly string[];
   /** For an attach file, with `{node}`. It works with and without `enter`. */
@@ -39,14 +39,14 @@ export interface Lab {
   execOf(node: string): string[];
   /** Runs a shell command on a host, without the network, and returns its trimmed output. Rejects if the command fails. */
   on(node: string, command: string): Promise<string>;
-  /** Drops all packets between the controller and the host. `podman exec` sends no packets, so its running clients are stopped too. */
+  /** Drops all packets between the harness and the host. `podman exec` sends no packets, so its running clients are stopped too. */
   cut(node: string): Promise<void>;
   mend(node: string): Promise<void>;
   stop(): Promise<void>;
 }
 
 const NETWORK = '10.213.7';
-const CONTROLLER_ADDRESS = `${NETWORK}.1`;
+const HARNESS_ADDRESS = `${NETWORK}.1`;
 const PATH = `${process.env['PATH']}:/usr/sbin:/sbin`;
 
 const commands = {
@@ -106,7 +106,7 @@ export async function startLab({ transport, hostCount = 3, program }: LabSetting
   return {
     nodes,
     addresses,
-    controllerAddress: CONTROLLER_ADDRESS,
+    harnessAddress: HARNESS_ADDRESS,
     enter: [...inNetwork, 'setpriv', '--pdeathsig', 'KILL'],
     exec: execOf('{node}').join(' '),
     commands,
@@ -134,7 +134,7 @@ function writeFiles(folder: string, addresses: Readonly<Record<string, string>>,
   copyFileSync(new URL('./test-lab.sh', import.meta.url), join(folder, 'lab.sh'));
   write('programs', ...programs);
   write('subnet', `${NETWORK}.0/24`);
-  write('controller.address', CONTROLLER_ADDRESS);
+  write('harness.address', HARNESS_ADDRESS);
   write(
     'ssh.conf',
     `IdentityFile ${folder}/user-key`,

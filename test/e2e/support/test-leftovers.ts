@@ -9,9 +9,9 @@ export function nodeProcess(folder: string, node: string): { readonly pid: numbe
   return found === undefined ? undefined : { pid: found.pid, boot: Number(optionOf(found.args, '--boot')) };
 }
 
-/** The guard process that this controller has started. */
-export function guardOf(controller: number): number | undefined {
-  return numbersIn('/proc').find((pid) => argumentsOf(pid).at(-1)?.endsWith('guard-main.js') === true && parentOf(pid) === controller);
+/** The guard process that this harness has started. */
+export function guardOf(harness: number): number | undefined {
+  return numbersIn('/proc').find((pid) => argumentsOf(pid).at(-1)?.endsWith('guard-main.js') === true && parentOf(pid) === harness);
 }
 
 /** The state of a process, like `T` for a stopped one. Undefined if the process is gone. */

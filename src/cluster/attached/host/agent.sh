@@ -1,4 +1,4 @@
-# The agent on a host: injects faults, and undoes them when the controller is gone. For any POSIX shell on Linux.
+# The agent on a host: injects faults, and undoes them when the harness is gone. For any POSIX shell on Linux.
 #
 # Three kinds of process run these functions:
 #
@@ -7,7 +7,7 @@
 #   a job         Carries out one request, in a session of its own.
 #   the watchdog  Waits until the agent closes, dies or gets no heartbeat for a lease. Then it undoes everything and frees the lock.
 #
-# Each line for the controller is "@TOKEN@ ID line TEXT" or "@TOKEN@ ID end RESULT", where ID names the request. The results are worded in
+# Each line for the harness is "@TOKEN@ ID line TEXT" or "@TOKEN@ ID end RESULT", where ID names the request. The results are worded in
 # errors.ts. A process is written as PID:STARTTIME, so that a reused pid is never taken for it.
 #
 # The files in $dir, where JOB is job-TOKEN-ID and KEY stands for a node:
@@ -21,7 +21,7 @@
 #   undo-pause-KEY               the processes that may be stopped
 #   undo-kill-KEY.start, ...     the node may be down, and these are its commands
 #
-# The controller sets $token and the limits in seconds: $lease_s, $signal_s and $start_s.
+# The harness sets $token and the limits in seconds: $lease_s, $signal_s and $start_s.
 
 # ---- The agent ----
 
@@ -170,7 +170,7 @@ fail() {
   return 1
 }
 
-# Ends the job $1, for which the controller waits no longer. A start command goes on, because it may be the node itself.
+# Ends the job $1, for which the harness waits no longer. A start command goes on, because it may be the node itself.
 cancel() {
   end_sessions "$dir/job-$token-$1".runs-act
   end_shells "$dir/job-$token-$1".runs-start-*
@@ -340,7 +340,7 @@ watch_agent() {
   wait_for_end "$1"
   rm -f "$dir/active-$token"
   if [ "$ending" != closed ]; then
-    # A write blocks if the controller is frozen, so another process does it. Some transports end with the agent, so the message goes first.
+    # A write blocks if the harness is frozen, so another process does it. Some transports end with the agent, so the message goes first.
     id=0
     say end "$ending" 8<&- 9<&- &
     exec > /dev/null

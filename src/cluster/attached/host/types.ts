@@ -1,6 +1,6 @@
 /** What the attached cluster knows of a host. */
 
-/** After this long without a heartbeat a host undoes its faults, and after this long without an answer the controller gives it up. */
+/** After this long without a heartbeat a host undoes its faults, and after this long without an answer the harness gives it up. */
 export const LEASE_MS = 5000;
 
 export interface HostSettings {

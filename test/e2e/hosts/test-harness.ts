@@ -1,4 +1,4 @@
-/** A controller that a test can kill or freeze. It injects one fault, and prints what happens. Its argument is an `Order` as JSON. */
+/** A harness that a test can kill or freeze. It injects one fault, and prints what happens. Its argument is an `Order` as JSON. */
 import { type Host, type HostSettings, type NodeCommands, openHost } from '../../../src/cluster/attached/host/index.ts';
 import { messageOf } from '../../../src/core/index.ts';
 
@@ -12,14 +12,14 @@ export interface Order {
 const order: Order = JSON.parse(process.argv[2] ?? '');
 const host = await openHost({ ...order.settings, lost: (error) => console.log(error.message) });
 await inject(host, order);
-// A thawed controller goes on as if nothing had happened.
+// A thawed harness goes on as if nothing had happened.
 process.on('SIGCONT', () => {
   inject(host, order).then(
     () => console.log('injected again'),
     (error) => console.log(`refused: ${messageOf(error)}`),
   );
 });
-// The controller ends with the test.
+// The harness ends with the test.
 process.stdin.resume().on('end', () => process.exit());
 console.log('injected');
 
