@@ -3,9 +3,9 @@
  * npm run same -- OLD_BUILD: compares the output of this build with that of another build, for the same recorded runs. OLD_BUILD is a
  * checkout that is installed and built.
  *
- * The old build records runs: each planted bug that 20 seeds find, a core phase, real processes, a third-party system, and a campaign in two shards. Then each
- * build checks copies of these runs, builds the pages, exports every format and merges the shards. The differences are printed by file and
- * key, and the exit code is 1 if there are any. Builds, dates and check times are ignored.
+ * The old build records runs: each planted bug that 20 seeds find, a majority phase, real processes, a third-party system, and a campaign
+ * in two shards. Then each build checks copies of these runs, builds the pages, exports every format and merges the shards. The differences
+ * are printed by file and key, and the exit code is 1 if there are any. Builds, dates and check times are ignored.
  * With `--quick` after OLD_BUILD, it records only a few simulated runs, and exports one format.
  */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

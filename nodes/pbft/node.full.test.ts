@@ -21,9 +21,9 @@ describe('PBFT', () => {
     const verdicts = explore({ system, seeds: 4, nodeCount: 4 });
     expect(verdicts.filter(({ outcome }) => outcome === 'violation' || outcome === 'broken')).toEqual([]);
     expect(verdicts.filter(({ outcome }) => outcome === 'pass').length).toBeGreaterThan(2);
-    // In the core phase the others must serve although a replica goes on lying.
-    const inCore = verdicts.flatMap(({ faults }) => faults).filter(({ id }) => id.startsWith('core-'));
-    expect(inCore.some(({ kind }) => Object.hasOwn(lies, kind))).toBe(true);
+    // In the majority phase the others must serve although a replica goes on lying.
+    const inMajorityPhase = verdicts.flatMap(({ faults }) => faults).filter(({ id }) => id.startsWith('core-'));
+    expect(inMajorityPhase.some(({ kind }) => Object.hasOwn(lies, kind))).toBe(true);
   });
 
   it('is not misled by a primary that proposes different batches, but by two replicas that lie together', () => {

@@ -81,7 +81,7 @@ export interface FaultReport {
   /** Why the fault is `missing`, or which refusal made it `idle`. */
   readonly reason?: string;
   /**
-   * A stop or cut of the core phase, not a step of the schedule. It counts as active whether or not a message meets it, and does not
+   * A stop or cut of the majority phase, not a step of the schedule. It counts as active whether or not a message meets it, and does not
    * count for coverage.
    */
   readonly ofCore?: true;

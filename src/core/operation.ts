@@ -162,7 +162,7 @@ export interface NemesisEvent {
 export type NemesisEventName = 'phase' | 'fault-begin' | 'fault-end' | 'lag' | 'node-died' | 'node-rebuilt';
 export type HistoryEvent = ClientEvent | NemesisEvent;
 
-/** `safety` is the load phase. */
+/** `safety` is the load phase, and `core` the majority phase. */
 export type PhaseName = 'set-up' | 'safety' | 'core' | 'heal' | 'convergence' | 'final-reads' | 'stop';
 
 export function isClientEvent(event: HistoryEvent): event is ClientEvent {

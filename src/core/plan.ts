@@ -58,7 +58,7 @@ export interface Plan {
   /** By name. `vacuity` is always checked in addition. */
   readonly checkers: readonly string[];
   readonly limits: LimitsPlan;
-  /** Which nodes are left out of the core phase, and how. Absent: there is no core phase. */
+  /** Which nodes are left out of the majority phase, and how. Absent: there is no majority phase. */
   readonly core?: CorePlan;
   /** How the simulated world's network, disks and clocks behave without faults. Absent: `defaultSimulation`. */
   readonly simulation?: SimulationPlan;
@@ -137,13 +137,13 @@ export function withoutAims({ aims, ...plan }: Plan): Plan {
 }
 
 /**
- * The core phase: the nodes that are not stopped are healed and restarted and must serve; the others stay dead or cut off, or lie, until the
- * phase ends.
+ * The majority phase: the nodes that are not stopped are healed and restarted and must serve; the others stay dead or cut off, or lie,
+ * until the phase ends.
  */
 export interface CorePlan {
-  /** At most a minority; the other nodes are the core. */
+  /** At most a minority; the other nodes must serve. */
   readonly stops: readonly CoreStop[];
-  /** One-way cuts inside the core. A majority of all nodes must keep every link among themselves. */
+  /** One-way cuts between the nodes that are not stopped. A majority of all nodes must keep every link among themselves. */
   readonly cuts: readonly Link[];
   /** Set by `shrink`: the scenario `majority-serves` moves a stop to the node that leads then, unless that has one. */
   readonly stopsLeader?: true;
@@ -315,16 +315,16 @@ export interface DirectedPlan {
 }
 
 /**
- * The stops and cuts of the core phase as steps of a schedule. The nodes outside the core stay dead or cut off, or lie, for the whole
- * phase, and links inside the core may be cut one way until it ends. The phase tests service: a majority that is up and connected must
- * elect, commit and answer, whatever the other nodes do or did before. Typical violations are a core that waits for a dead node, or
- * whose leader is deposed again and again by a node that cannot hear it. Faults that always heal never show these. The phase does not test
- * nodes that leave and come back; the load phase does. After the liveness mode of TigerBeetle's simulator (2023), and Alfatafta et al.,
- * "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning" (2020).
+ * The stops and cuts of the majority phase as steps of a schedule. The nodes outside the majority stay dead or cut off, or lie, for the
+ * whole phase, and links inside the majority may be cut one way until it ends. The phase tests service: a majority that is up and connected
+ * must elect, commit and answer, whatever the other nodes do or did before. Typical violations are a majority that waits for a dead node,
+ * or whose leader is deposed again and again by a node that cannot hear it. Faults that always heal never show these. The phase does not
+ * test nodes that leave and come back; the load phase does. After the liveness mode of TigerBeetle's simulator (2023), and Alfatafta et
+ * al., "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning" (2020).
  *
  * Each step is named after its target (`core-n4`, `core-n1-n2` for a cut), so the other names stay the same if one is removed from a plan.
  */
-export function coreSteps({ stops, cuts }: CorePlan): FaultStep[] {
+export function majoritySteps({ stops, cuts }: CorePlan): FaultStep[] {
   const atOnce = { when: { atMs: 0 } } as const;
   return [
     ...stops.map(({ node, how }): FaultStep => {
@@ -338,9 +338,9 @@ export function coreSteps({ stops, cuts }: CorePlan): FaultStep[] {
   ];
 }
 
-/** Finds a fault of the plan by its id, including the stops and cuts of the core phase. */
+/** Finds a fault of the plan by its id, including the stops and cuts of the majority phase. */
 export function faultStepOf({ faults, core }: Pick<Plan, 'faults' | 'core'>, id: string): FaultStep | undefined {
-  return faults.find((fault) => fault.id === id) ?? (core && coreSteps(core))?.find((step) => step.id === id);
+  return faults.find((fault) => fault.id === id) ?? (core && majoritySteps(core))?.find((step) => step.id === id);
 }
 
 /** A shrunk plan no longer says which of its steps a scenario has added, so a delay this short also counts as background. */

@@ -124,8 +124,8 @@ export function* atFullSpeed(ms: Ms, operationsMax: number): Script<number> {
   return Number(yield { type: 'full-speed', ms, operationsMax });
 }
 
-/** Chooses the nodes that stay away in the core phase. */
-export function* chooseCore(core: CorePlan): Script {
+/** Chooses the nodes that stay away in the majority phase. */
+export function* chooseMajority(core: CorePlan): Script {
   yield { type: 'core', core };
 }
 

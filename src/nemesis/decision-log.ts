@@ -34,7 +34,7 @@ export class DecisionLog {
     this.injected({ ...step, forMs: Math.max(1, Math.round(afterMs)) });
   }
 
-  choseCore(core: CorePlan): void {
+  choseMajority(core: CorePlan): void {
     this.#core = core;
     this.#executed = undefined;
   }

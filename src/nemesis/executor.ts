@@ -121,17 +121,17 @@ export class Executor {
     resume();
   }
 
-  /** Abandons the scripts. Their faults stay active until `beginCore` or `healAll`. */
+  /** Abandons the scripts. Their faults stay active until `beginMajorityPhase` or `healAll`. */
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
     for (const fault of this.#withoutDuration()) this.#logDuration(fault);
   }
 
-  /** Heals every fault, and takes away the nodes that the core does without. */
-  beginCore(done: Done): void {
+  /** Heals every fault, and takes away the nodes that the majority does without. */
+  beginMajorityPhase(done: Done): void {
     const { nemesis, view } = this.#options;
-    nemesis.beginCore(done, view.decided().core);
+    nemesis.beginMajorityPhase(done, view.decided().core);
   }
 
   healAll(done: Done): void {
@@ -187,7 +187,7 @@ export class Executor {
       case 'full-speed':
         return yield* this.#atFullSpeed(command.ms, command.operationsMax);
       case 'core':
-        return yield* this.#prepareCore(command.core);
+        return yield* this.#prepareMajorityPhase(command.core);
       default:
         return command satisfies never;
     }
@@ -396,11 +396,11 @@ export class Executor {
     yield* this.#sleep(REST_MAX_MS + this.#drawRestMs('judged'));
   }
 
-  /** The core phase kills no node that may be stuck. The final checks judge that node instead. */
-  *#prepareCore(core: CorePlan): Task {
+  /** The majority phase kills no node that may be stuck. The final checks judge that node instead. */
+  *#prepareMajorityPhase(core: CorePlan): Task {
     const { decisions, view } = this.#options;
     const { plan, activity } = view;
-    decisions.choseCore(core);
+    decisions.choseMajority(core);
     const killed = core.stops.filter(({ node, how }) => how === 'dead' && activity.hasAnswered(node));
     // A new leader may also repair a follower that the failover scenarios have left behind.
     const isAnyBehind = (): boolean => hasGroup(plan, 'failover') && activity.behind.size > 0;

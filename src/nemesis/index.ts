@@ -25,7 +25,7 @@ export { ScenarioRunner } from './runner.ts';
 export type { ScenarioChecks } from './scenario-call.ts';
 export { spareNodes } from './scenario-view.ts';
 export {
-  drawCore,
+  drawMajority,
   drawFromTable,
   isAddedTask,
   type KeptFaults,

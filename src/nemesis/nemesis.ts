@@ -2,7 +2,7 @@ import { type Cluster, disksOf, type NodeDeath, type StartOptions } from '../clu
 import {
   addTo,
   type CorePlan,
-  coreSteps,
+  majoritySteps,
   type Done,
   damagedBy,
   type FaultReport,
@@ -93,19 +93,19 @@ export interface Nemesis {
   /** To be called when a node has stopped serving because a fault made its disk fail. It is restarted once its disk works again. */
   halted(node: NodeId): void;
   /**
-   * Begins the core phase: ends every fault, gives up the steps that have not begun, begins the plan's core stops and cuts, and starts
+   * Begins the majority phase: ends every fault, gives up the steps that have not begun, begins the stops and cuts of the phase, and starts
    * every other node that is not lost. If a node does not come up, the error names it. Called at most once, before `endAll`.
    * `core` replaces the plan's, if the run has aimed it.
    */
-  beginCore(done: Done, core?: CorePlan): void;
+  beginMajorityPhase(done: Done, core?: CorePlan): void;
   /**
-   * Ends every fault and the core stops, gives up the steps that have not begun, and starts every node that is not lost. If a node does not
-   * come up, the error names it. Called once.
+   * Ends every fault and the stops of the majority phase, gives up the steps that have not begun, and starts every node that is not lost.
+   * If a node does not come up, the error names it. Called once.
    */
   endAll(done: Done): void;
   /**
-   * One report for each step, in plan order, followed by one for each stop and cut of the core phase once that has begun. `beganAtMs` and
-   * `endedAtMs` are on the cluster's clock. Final after `endAll`.
+   * One report for each step, in plan order, followed by one for each stop and cut of the majority phase once that has begun. `beganAtMs`
+   * and `endedAtMs` are on the cluster's clock. Final after `endAll`.
    */
   reports(): FaultReport[];
   /** The faults that are active now, for the progress display: `kill n2`. */
@@ -121,15 +121,15 @@ const ADDED_WAIT_MS: Ms = 5000;
 export function createNemesis(options: NemesisOptions): Nemesis {
   const { plan, cluster, faults = {} } = options;
   const { nodes } = plan.system;
-  let ofCore = plan.core === undefined ? [] : coreSteps(plan.core);
-  checkSchedule([...plan.faults, ...ofCore], nodes, undefined, plan.system.roles);
+  let majorityFaults = plan.core === undefined ? [] : majoritySteps(plan.core);
+  checkSchedule([...plan.faults, ...majorityFaults], nodes, undefined, plan.system.roles);
   const leaderships = new Leaderships(plan.system);
   const steps: Step[] = [];
   const waiting = new Waiters();
   const schedule: FaultStep[] = [];
   const whenDone = new Map<Step, () => void>();
   let phaseAtMs: Ms = 0;
-  /** The heal in progress: the one that begins the core phase, or the last one. */
+  /** The heal in progress: the one that begins the majority phase, or the last one. */
   let healing: Healing | undefined;
 
   const keeper = createNodeKeeper(cluster, nodes, options.startOptions, {
@@ -200,29 +200,35 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     },
     restart: (targets, done) => keeper.restart('control', targets, {}, () => done()),
     loadGate: context.loadGate,
-    beginCore(done, core) {
-      if (core !== undefined) ofCore = coreSteps(core);
-      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) injectCore(done);
-      else endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? injectCore(done) : done(error)));
+    beginMajorityPhase(done, core) {
+      if (core !== undefined) majorityFaults = majoritySteps(core);
+      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) isolateMajority(done);
+      else
+        endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? isolateMajority(done) : done(error)));
     },
     endAll,
     reports: () => steps.map((step) => step.report()),
     active: () => steps.filter(isAtWork).map((step) => step.title),
   };
 
-  function injectCore(done: Done): void {
+  function isolateMajority(done: Done): void {
     const ended = [...steps];
-    // Whether the core elects a leader is checked for the whole core phase, not for the stop that affected the leader.
-    const coreContext: StepContext = { ...context, failoverMaxMs: Number.POSITIVE_INFINITY, correctProof: checkCoreProof, ofCore: true };
-    const stops = ofCore.map((step, i) => new Step(step, schedule.length + i, coreContext));
+    // Whether the majority elects a leader is checked for the whole majority phase, not for the stop that affected the leader.
+    const majorityContext: StepContext = {
+      ...context,
+      failoverMaxMs: Number.POSITIVE_INFINITY,
+      correctProof: checkMajorityProof,
+      ofMajorityPhase: true,
+    };
+    const stops = majorityFaults.map((step, i) => new Step(step, schedule.length + i, majorityContext));
     steps.push(...stops);
-    // The core stops begin before the other faults end, so that a node that must stay down is not started in between.
+    // The stops begin before the other faults end, so that a node that must stay down is not started in between.
     for (const step of ended) step.giveUp();
     context.triggers.close();
     for (const stop of stops) stop.inject();
     for (const step of ended) step.end();
     heal(
-      ofCore.map(({ id }) => id),
+      majorityFaults.map(({ id }) => id),
       () => ended.every(isDone) && stops.every((stop) => stop.state === 'active' || isDone(stop)),
       done,
     );
@@ -241,8 +247,8 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   }
 
   /**
-   * Finishes when all nodes are up that no fault of `kept` holds, and all steps have settled: ended, or begun if they belong to the core
-   * phase.
+   * Finishes when all nodes are up that no fault of `kept` holds, and all steps have settled: ended, or begun if they belong to the
+   * majority phase.
    */
   function heal(kept: readonly string[], stepsSettled: () => boolean, done: Done): void {
     const own: Healing = { stepsSettled, done, nodes: undefined };
@@ -289,8 +295,8 @@ function leaderWithEpoch(leaderships: Leaderships): ReturnType<Nemesis['leader']
 }
 
 /**
- * Whether a fault must end before the core phase begins. The leader may need nodes to undo it that the core does without. A function that
- * controls the cluster may too, and only that function may start the nodes that it holds down.
+ * Whether a fault must end before the majority phase begins. The leader may need nodes to undo it that the majority does without. A
+ * function that controls the cluster may too, and only that function may start the nodes that it holds down.
  */
 function needsAllNodes(fault: ServiceFault | undefined): boolean {
   return isByLeader(fault?.end) || isControl(fault?.begin) || fault?.purpose === 'membership';
@@ -397,9 +403,9 @@ function neverBegan({ id, reason }: Step): string {
 }
 
 /**
- * A cut of the core phase is active once its rules are, even if no message met it: a node that has given up on a silent peer, or a short
- * phase, does not mean that nothing was tested. The phase is checked by what the core does, and the effect lists what was cut.
+ * A cut of the majority phase is active once its rules are, even if no message met it: a node that has given up on a silent peer, or a
+ * short phase, does not mean that nothing was tested. The phase is checked by what the majority does, and the effect lists what was cut.
  */
-function checkCoreProof(proof: Proof): Proof {
+function checkMajorityProof(proof: Proof): Proof {
   return proof.state === 'idle' ? { ...proof, state: 'in-force' } : proof;
 }

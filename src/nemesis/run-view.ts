@@ -33,8 +33,8 @@ export interface RunView {
   hasViolation(): boolean;
   /** Whether the faults have ended because the system did not recover. */
   isStuck(): boolean;
-  /** `unavailable`: so many disks were lost that no majority could serve. Undefined before the core phase has ended. */
-  coreOutcome(): 'served' | 'failed' | 'unavailable' | undefined;
+  /** `unavailable`: so many disks were lost that no majority could serve. Undefined before the majority phase has ended. */
+  majorityOutcome(): 'served' | 'failed' | 'unavailable' | undefined;
 }
 
 export interface ServiceLink extends LinkTraffic {

@@ -10,7 +10,7 @@ import {
   beginReadBack,
   type CorePlan,
   checkRecovery,
-  chooseCore,
+  chooseMajority,
   type FaultSpec,
   type FullScenario,
   type FullScenarioContext,
@@ -190,7 +190,7 @@ export class ScenarioCall {
         this.#advice = advice === undefined ? undefined : String(advice);
         return this.#call('giveUp', sleep(0) as Script<never>);
       },
-      keepAway: (choice) => this.#call('keepAway', chooseCore(this.#checkedChoice(choice))),
+      keepAway: (choice) => this.#call('keepAway', chooseMajority(this.#checkedChoice(choice))),
       cluster: (service) => this.#call('cluster', this.#cluster(this.#replicasOf(service?.name))),
     };
   }

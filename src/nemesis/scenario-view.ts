@@ -99,7 +99,7 @@ export function createScenarioView(run: RunView): FullScenarioView {
     faults: (kind) => recordedFaults(kind, run),
     effectiveFaults: (kind) =>
       recordedFaults(kind, run).filter(({ report }) => report.state === 'in-force' && activity.faultStarts.has(report.id)),
-    majorityPhase: () => ({ stops: plan.phases.coreMs === 0 ? [] : (run.decided().core?.stops ?? []), outcome: run.coreOutcome() }),
+    majorityPhase: () => ({ stops: plan.phases.coreMs === 0 ? [] : (run.decided().core?.stops ?? []), outcome: run.majorityOutcome() }),
   };
 }
 

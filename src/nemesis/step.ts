@@ -58,8 +58,8 @@ export interface StepContext extends ResolveContext {
    * one whose message does not come begins without it. Absent: such faults are `missing`.
    */
   endOfDrawn?(): Ms;
-  /** The steps belong to the core phase. */
-  readonly ofCore?: true;
+  /** The steps belong to the majority phase. */
+  readonly ofMajorityPhase?: true;
   /** The scenario that has injected the step. */
   readonly scenario?: string | undefined;
 }
@@ -150,7 +150,7 @@ export class Step {
       ...defined({ beganAtMs: this.beganAtMs, endedAtMs: this.#endedAtMs }),
       effect,
       ...defined({ reason: why, scenario: this.#context.scenario, restarts: this.#resolved?.fault.restarts?.() }),
-      ...(this.#context.ofCore === true ? { ofCore: true as const } : {}),
+      ...(this.#context.ofMajorityPhase === true ? { ofCore: true as const } : {}),
     };
   }
 

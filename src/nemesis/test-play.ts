@@ -34,7 +34,7 @@ export function play(
     failures,
     records,
     report: (id) => nemesis.reports().find((report) => report.id === id) as FaultReport,
-    beginCore: () => toItsEnd(nemesis.beginCore, 'the begin of the majority phase'),
+    beginMajorityPhase: () => toItsEnd(nemesis.beginMajorityPhase, 'the begin of the majority phase'),
     heal: () => toItsEnd(nemesis.endAll, 'the heal'),
   };
 
@@ -53,8 +53,8 @@ export interface Played {
   readonly failures: readonly string[];
   readonly records: readonly { f: string; id: Json }[];
   report(id: string): FaultReport;
-  /** Runs the core phase until the core is up and the core stops are active; returns its error. */
-  beginCore(): Error | undefined;
+  /** Runs the majority phase until the majority is up and the stops are active; returns its error. */
+  beginMajorityPhase(): Error | undefined;
   /** Runs the heal phase to its end; returns its error. */
   heal(): Error | undefined;
 }

@@ -121,7 +121,7 @@ export class ScriptedRun {
       decided: () => this.#decisions.toPlan(),
       reports: () => this.#reports,
       hasViolation: () => false,
-      coreOutcome: () => undefined,
+      majorityOutcome: () => undefined,
       ...setting.view,
     };
     this.runner = new ScenarioRunner(this.view, (name) => scenarioChecks(name, plan, this.view.system));
@@ -172,7 +172,7 @@ export class ScriptedRun {
     if (command.type === 'sleep') this.#advanceTo(this.nowMs + command.ms);
     if (command.type === 'await-end') this.#advanceTo(lastEndMs);
     if (command.type === 'await-work') this.#advanceTo(lastEndMs + REST_MS);
-    if (command.type === 'core') this.#decisions.choseCore(command.core);
+    if (command.type === 'core') this.#decisions.choseMajority(command.core);
     if (command.type !== 'wait') return undefined;
     const endMs = this.nowMs + command.bound.ms;
     while (!command.condition() && this.nowMs < endMs) this.#advanceTo(this.nowMs + command.pollMs);

@@ -16,7 +16,7 @@ export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.
 export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './phases/after-crash.ts';
 export { printWarning } from './phases/print-warning.ts';
 export { attachedSystems, notAttached } from './plan/attached-system.ts';
-export { localCoreMs, withCore } from './plan/draw-core.ts';
+export { localMajorityPhaseMs, withMajorityPhase } from './plan/draw-majority.ts';
 export {
   defaultPhases,
   directedEntry,

@@ -32,7 +32,7 @@ import { doubts } from './checks/discount.ts';
 import { openCheckers, withRules } from './checks/open-checkers.ts';
 import { judgeGoals } from './goals/goal.ts';
 import { runGoals } from './goals/run-goals.ts';
-import { isUnavailable } from './phases/core-phase.ts';
+import { isUnavailable } from './phases/majority-phase.ts';
 import {
   builtInSystems,
   checkersFor,
@@ -271,7 +271,7 @@ export function readBrokenOff(dir: string, plan: Plan, history: History): Broken
   };
 }
 
-/** The faults of the schedule, in its order, followed by those that the run had added, and those of the core phase. */
+/** The faults of the schedule, in its order, followed by those that the run had added, and those of the majority phase. */
 function faultsSoFar(plan: Plan, history: History): FaultReport[] {
   const begins = eventsById(history, 'fault-begin');
   const ends = eventsById(history, 'fault-end');

@@ -2,7 +2,7 @@ import { defaultSimulation, type HistoryEvent, isClientEvent, type Plan } from '
 import { type Expansion, resolvePlan } from './plan/expand.ts';
 import { type SimulatedRun, simulateRun } from './simulated-run.ts';
 
-/** Three seconds of load on three nodes, then a core phase without stops. There are no faults except those that a test adds. */
+/** Three seconds of load on three nodes, then a majority phase without stops. There are no faults except those that a test adds. */
 export const simulatedPlan: Plan = {
   format: 1,
   build: 'test',

@@ -174,7 +174,7 @@ describe('parsePlan', () => {
     expect(refusal(text, known)).toBe('accepted');
   });
 
-  it('refuses a core phase in which no majority could serve', () => {
+  it('refuses a majority phase in which no majority could serve', () => {
     const core = (stops: readonly string[], cuts: readonly [string, string][] = [], nodes = ['n1', 'n2', 'n3', 'n4', 'n5']) => {
       const changed = {
         ...plan,
@@ -202,7 +202,7 @@ describe('parsePlan', () => {
       ['n3', 'n1'],
     ];
     expect(core(['n4', 'n5'], everyOne.slice(0, 2))).toContain(
-      'core.cuts: expected a majority of all nodes, inside the core (n1, n2, n3), to keep every link among its own',
+      'core.cuts: expected a majority of all nodes, among those that are not stopped (n1, n2, n3), to keep every link among its own',
     );
     expect(core([], everyOne)).toBe('accepted');
   });

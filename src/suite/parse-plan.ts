@@ -50,7 +50,7 @@ import {
 import { driftPpm, expectedPlanName, type FieldSchemas, jsonObject, knownSchema, stepUnion } from './shared-schema.ts';
 import { type KnownNames, knownBeside } from './suite.ts';
 import type { Same } from './suite-schema.ts';
-import { coreSchema, maxNodeCount, scriptSchema, simulationSchema } from './suite-schema.ts';
+import { majorityPhaseSchema, maxNodeCount, scriptSchema, simulationSchema } from './suite-schema.ts';
 import { checkModule } from './system-module.ts';
 import { checkName, maxDurationMs } from './values.ts';
 
@@ -309,7 +309,7 @@ const plan = z.strictObject({
   known: z.exactOptional(knownSchema),
   checkers: z.array(name),
   limits: z.strictObject(planShape(limitKeys)),
-  core: z.exactOptional(coreSchema),
+  core: z.exactOptional(majorityPhaseSchema),
   simulation: z.exactOptional(simulationSchema),
 });
 
@@ -324,7 +324,7 @@ function checkPlan({ system, faults, core, simulation, load }: Plan): Problem[] 
   return [
     ...unknownNodes(Object.keys(system.variants), nodes, ['system', 'variants']),
     ...checkNames(faults, nodes, system.roles).map(({ step, path, ...rest }) => ({ ...rest, path: ['faults', step, ...path] })),
-    ...(core === undefined ? [] : checkCore(core, nodes)),
+    ...(core === undefined ? [] : checkMajority(core, nodes)),
     ...(simulation === undefined ? [] : checkSimulation(simulation, nodes)),
     ...(load.script === undefined ? [] : checkScript(load.script, load.concurrency)),
     ...checkBusyTimes(load),
@@ -342,7 +342,7 @@ function unknownNodes(names: readonly string[], nodes: readonly NodeId[], path: 
     }));
 }
 
-function checkCore({ stops, cuts }: CorePlan, nodes: readonly NodeId[]): Problem[] {
+function checkMajority({ stops, cuts }: CorePlan, nodes: readonly NodeId[]): Problem[] {
   const members = nodes.filter((node) => !stops.some((stop) => stop.node === node));
   const problems = [
     ...stops.flatMap(({ node }, i): Problem[] => {
@@ -365,7 +365,7 @@ function checkCore({ stops, cuts }: CorePlan, nodes: readonly NodeId[]): Problem
     return [badValue(['core', 'stops'], message)];
   }
   if (canServe(nodes, members, cuts)) return [];
-  const message = `expected a majority of all nodes, inside the core (${members.join(', ')}), to keep every link among its own, got cuts that leave none`;
+  const message = `expected a majority of all nodes, among those that are not stopped (${members.join(', ')}), to keep every link among its own, got cuts that leave none`;
   return [badValue(['core', 'cuts'], message)];
 }
 

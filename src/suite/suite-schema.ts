@@ -173,8 +173,8 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
     .describe('The faults');
 }
 
-/** The core phase of a plan. */
-export const coreSchema: z.ZodType<CorePlan> = z.lazy(() => core);
+/** The majority phase of a plan. */
+export const majorityPhaseSchema: z.ZodType<CorePlan> = z.lazy(() => majorityPhase);
 /** The settings of the simulated world. */
 export const simulationSchema: z.ZodType<SimulationPlan> = z.lazy(() => simulation);
 /** The operations of the clients, one by one. */
@@ -184,7 +184,7 @@ const ms = z.number().min(0);
 /** A message must take some time: with immediate answers, virtual time would never advance. */
 const latency = z.number().min(0.001);
 const share = z.number().min(0).max(1);
-const core = z.strictObject({
+const majorityPhase = z.strictObject({
   stops: z.array(z.strictObject({ node: name, how: name })),
   cuts: z.array(z.strictObject({ from: name, to: name })),
   stopsLeader: z.exactOptional(z.literal(true)),
@@ -217,10 +217,10 @@ const scripted = z.strictObject({
   answers: z.exactOptional(z.literal(true)),
 });
 
-const coreIsExact: Same<z.infer<typeof core>, CorePlan> = true;
+const majorityPhaseIsExact: Same<z.infer<typeof majorityPhase>, CorePlan> = true;
 const simulationIsExact: Same<z.infer<typeof simulation>, SimulationPlan> = true;
 const scriptIsExact: Same<Omit<z.infer<typeof scripted>, 'value'>, Omit<ScriptedOperation, 'value'>> = true;
-void coreIsExact;
+void majorityPhaseIsExact;
 void simulationIsExact;
 void scriptIsExact;
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type CorePlan, canServe, draw32, majorityOf, servingGroups } from '../../src/core/index.ts';
-import { coreNodes, isUnavailable, unavailableResult, whyNoCore, whyNoRecovery } from '../../src/run/phases/core-phase.ts';
+import { majorityNodes, isUnavailable, unavailableResult, whyNoMajority, whyNoRecovery } from '../../src/run/phases/majority-phase.ts';
 
 const nodesOf = (count: number) => Array.from({ length: count }, (_, i) => `n${i + 1}`);
 const lostOf = (...nodes: readonly string[]) => new Map(nodes.map((node) => [node, 'its disk is gone']));
@@ -45,7 +45,7 @@ describe('a cluster with lost disks', () => {
   });
 });
 
-describe('a core', () => {
+describe('a majority', () => {
   const core = (stops: readonly string[], cuts: readonly [string, string][] = []): CorePlan => ({
     stops: stops.map((node, i) => ({ node, how: i % 2 === 0 ? 'dead' : 'cut-off' })),
     cuts: cuts.map(([from, to]) => ({ from, to })),
@@ -56,15 +56,15 @@ describe('a core', () => {
     for (const stopped of subsetsOf(nodes).filter((subset) => size - subset.length >= majorityOf(size))) {
       for (const lost of subsetsOf(nodes)) {
         const left = nodes.filter((node) => !stopped.includes(node) && !lost.includes(node));
-        const why = whyNoCore({ nodes, lost: lostOf(...lost) }, core(stopped));
+        const why = whyNoMajority({ nodes, lost: lostOf(...lost) }, core(stopped));
         expect(why === undefined).toBe(left.length >= majorityOf(size));
       }
     }
   });
 
   it('is available if only a stopped node is lost', () => {
-    expect(whyNoCore({ nodes: nodesOf(3), lost: lostOf('n3') }, core(['n3']))).toBeUndefined();
-    expect(whyNoCore({ nodes: nodesOf(3), lost: lostOf('n2') }, core(['n3']))).toMatch(
+    expect(whyNoMajority({ nodes: nodesOf(3), lost: lostOf('n3') }, core(['n3']))).toBeUndefined();
+    expect(whyNoMajority({ nodes: nodesOf(3), lost: lostOf('n2') }, core(['n3']))).toMatch(
       /^unavailable as expected in the majority phase: n2 /,
     );
   });
@@ -72,10 +72,10 @@ describe('a core', () => {
   it('needs a majority in which every node has links to all others', () => {
     const nodes = nodesOf(5);
     const chain = core(['n5'], [['n1', 'n4']]);
-    expect(whyNoCore({ nodes, lost: lostOf() }, chain)).toBeUndefined();
-    expect(whyNoCore({ nodes, lost: lostOf('n4') }, chain)).toBeUndefined();
+    expect(whyNoMajority({ nodes, lost: lostOf() }, chain)).toBeUndefined();
+    expect(whyNoMajority({ nodes, lost: lostOf('n4') }, chain)).toBeUndefined();
     // With n2 lost, n3 still has links to n1 and n4, but the link from n1 to n4 is cut.
-    expect(whyNoCore({ nodes, lost: lostOf('n2') }, chain)).toContain('(n1, n3, n4) holds no majority of 5 that keeps every link');
+    expect(whyNoMajority({ nodes, lost: lostOf('n2') }, chain)).toContain('(n1, n3, n4) holds no majority of 5 that keeps every link');
   });
 
   it.each(sizes)('of %i nodes can serve exactly if some majority has all links between its nodes', (size) => {
@@ -90,7 +90,7 @@ describe('a core', () => {
   });
 
   it('consists of the nodes that are not stopped', () => {
-    expect(coreNodes(nodesOf(5), core(['n2', 'n4']))).toEqual(['n1', 'n3', 'n5']);
+    expect(majorityNodes(nodesOf(5), core(['n2', 'n4']))).toEqual(['n1', 'n3', 'n5']);
   });
 });
 

@@ -121,7 +121,7 @@ describe('a swarm plan', () => {
     }
   });
 
-  it("draws the cluster and the pace that a user's suite leaves open, and has no core phase if the suite has none", () => {
+  it("draws the cluster and the pace that a user's suite leaves open, and has no majority phase if the suite has none", () => {
     const open = { ...testEntry, open: ['nodes', 'interval', 'duration'] as const, phases: { coreMs: 0 } };
     const plans = seeds.slice(0, 100).map((seed) => drawPlan(open, seed, 'swarm', { keepSuite: true, randomFaults: ['kill'] }).plan);
     expect(new Set(plans.map(({ system }) => system.nodes.length)).size).toBeGreaterThan(3);

@@ -24,8 +24,8 @@ export function drawTimeLimitMs(seed: number, timing: Timing): Ms {
 const finalReadsMs: Ms = 60_000;
 
 /**
- * Limits of the core and convergence phases, in virtual time: about thirty failed failovers in a row, the last operation of every client,
- * and clocks that do not advance after a jump. A cluster that needs longer is stuck, not slow.
+ * Limits of the majority and convergence phases, in virtual time: about thirty failed failovers in a row, the last operation of every
+ * client, and clocks that do not advance after a jump. A cluster that needs longer is stuck, not slow.
  */
 export function boundsOf(timing: Timing, { operationTimeoutMs }: LoadPlan): Pick<PhasesPlan, 'coreMs' | 'convergenceMs' | 'finalReadsMs'> {
   const boundMs = 10_000 + 30 * timing.failoverMs[1] + 2 * operationTimeoutMs;

@@ -1,7 +1,7 @@
 /** The plan of the strategy `random`: that of the entry, with bounds in virtual time. */
 
 import { defaultSimulation, type Plan, type Systems, timingOf } from '../../core/index.ts';
-import { planOf, subjectsOf, withCore } from '../../run/index.ts';
+import { planOf, subjectsOf, withMajorityPhase } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { Kept } from './kept.ts';
 import { boundsOf } from './phases.ts';
@@ -12,5 +12,5 @@ export function randomPlan(entry: SuiteEntry, seed: number, kept: Kept, systems:
   const { system } = subjectsOf(entry, systems);
   const timing = timingOf(system, config);
   const phases = { ...plan.phases, ...boundsOf(timing, plan.load), ...kept.phases };
-  return withCore({ ...plan, phases, simulation: defaultSimulation }, system);
+  return withMajorityPhase({ ...plan, phases, simulation: defaultSimulation }, system);
 }

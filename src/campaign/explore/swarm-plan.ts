@@ -17,7 +17,7 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { leastNodes, possibleRandomFaults, type SwarmRequest, servedMs, swarm, takesNodeAway } from '../../nemesis/index.ts';
-import { faultSupport, localCoreMs, nodeNames, planOf, subjectsOf, withCore, workloadNamed } from '../../run/index.ts';
+import { faultSupport, localMajorityPhaseMs, nodeNames, planOf, subjectsOf, withMajorityPhase, workloadNamed } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawNodeCount, drawSettings, variantsFor } from './draw-cluster.ts';
 import { drawLoad, drawOther, drawWorkload, startIfKnown, withBusyTimes, withEnoughClients } from './draw-load.ts';
@@ -47,7 +47,7 @@ export function swarmPlan(
   const timing = timingOf(system, config);
   const phases = {
     ...plan.phases,
-    ...(worldNamed(world).virtualTime ? boundsOf(timing, plan.load) : { coreMs: localCoreMs(timing) }),
+    ...(worldNamed(world).virtualTime ? boundsOf(timing, plan.load) : { coreMs: localMajorityPhaseMs(timing) }),
     ...kept.phases,
   };
   const support = faultSupport(system, kept.isMovable ? 'local' : world, config);
@@ -84,7 +84,7 @@ export function swarmPlan(
       ...kept.limits,
     },
   };
-  const common = withCore(drawn, system);
+  const common = withMajorityPhase(drawn, system);
   if (worldNamed(world).realProcesses) return common;
   const simulation = drawSimulation(seed, nodes, system, config);
   const priorities = strategy === 'pct' ? { priorities: drawPriorities(seed, { system: plan.system, load, phases }, timing) } : {};

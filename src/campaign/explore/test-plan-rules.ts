@@ -29,10 +29,10 @@ function brokenRules(plan: Plan): string[] {
     'it is simulated': plan.world === 'simulated',
     'it stays the same if it is stored': isDeepStrictEqual(parsePlan(JSON.stringify(plan), 'plan.json'), plan),
     'every fault begins and ends in the load phase': plan.faults.every(isWithinPhase),
-    'the core has a majority': nodes.length - stopped.length >= majority,
+    'a majority is not stopped': nodes.length - stopped.length >= majority,
     'a majority keeps its disks': nodes.length - damaged.length >= majority,
-    'nodes with damaged disks are not in the core': damaged.every((node) => stopped.includes(node)),
-    'the core can serve': canServe(plan),
+    'nodes with damaged disks are not in the majority': damaged.every((node) => stopped.includes(node)),
+    'the majority can serve': canServe(plan),
     'a failover takes longer than two rounds': failoverMs[0] > 2 * roundMs && failoverMs[1] > failoverMs[0],
     'the phases leave time for ten failovers': Math.min(plan.phases.coreMs, plan.phases.convergenceMs) > 10 * failoverMs[1],
     'it demands operations during faults': plan.limits.minOkDuringFaults >= 5,
@@ -40,18 +40,21 @@ function brokenRules(plan: Plan): string[] {
   return Object.keys(rules).filter((rule) => rules[rule] !== true);
 }
 
-/** The core has a majority of all nodes with every link between them. A node that lost a link has two-way links to less than a majority. */
+/**
+ * The nodes that stay include a majority of all nodes with every link between them. A node that lost a link has two-way links to less than
+ * a majority.
+ */
 function canServe(plan: Plan): boolean {
   const { nodes } = plan.system;
   const majority = majorityOf(nodes.length);
   const stopped = plan.core?.stops.map(({ node }) => node) ?? [];
   const cuts = plan.core?.cuts ?? [];
-  const core = nodes.filter((node) => !stopped.includes(node));
+  const members = nodes.filter((node) => !stopped.includes(node));
   const isCut = (a: string, b: string): boolean => cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a));
-  const twoWay = (node: string): number => 1 + core.filter((other) => other !== node && !isCut(node, other)).length;
-  const able = core.filter((node) => twoWay(node) >= majority);
+  const twoWay = (node: string): number => 1 + members.filter((other) => other !== node && !isCut(node, other)).length;
+  const able = members.filter((node) => twoWay(node) >= majority);
   return (
-    cuts.every(({ from, to }) => core.includes(from) && core.includes(to)) &&
+    cuts.every(({ from, to }) => members.includes(from) && members.includes(to)) &&
     able.length >= majority &&
     able.every((a) => able.every((b) => !isCut(a, b)))
   );

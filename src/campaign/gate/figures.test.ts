@@ -13,7 +13,7 @@ describe('the figures of a run', () => {
     expect(measure(history)).toMatchObject({ okCount: 1, p99Ms: 10 });
   });
 
-  it('are measured until the core phase begins', () => {
+  it('are measured until the majority phase begins', () => {
     const history = new TestHistory()
       .phase(0, 'safety')
       .phase(1000, 'core')

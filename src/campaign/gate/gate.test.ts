@@ -188,7 +188,7 @@ describe('coverage', () => {
     expect(limited({ coverage: { faultsInForce: 0.1 } }, [runOf('kv', 1, { faults: [] })]).outcome).toBe('inconclusive');
   });
 
-  it('does not count faults of the core phase, which are always active', () => {
+  it('does not count faults of the majority phase, which are always active', () => {
     const faults = [faultReport('a', 'idle'), { ...faultReport('core-n3'), ofCore: true } as const];
     const result = limited({ coverage: { faultsInForce: 0.5 } }, [runOf('kv', 1, { faults })]);
     expect(limit(result, 'coverage-faults')).toMatchObject({ state: 'failed', measured: '0 % (0 of 1 fault)' });

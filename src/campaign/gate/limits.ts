@@ -278,7 +278,7 @@ class CoverageLimits {
     this.#limits = limits;
   }
 
-  /** Merged faults are left out: their target was already down. Faults of the core phase are left out too: they are always active. */
+  /** Merged faults are left out: their target was already down. Faults of the majority phase are left out too: they are always active. */
   add(run: RunSummary, { rules }: RunFigures): void {
     if (this.#limits.sometimes !== undefined) this.#sometimes.add(run);
     this.#runs += 1;

@@ -39,9 +39,9 @@ export function withReadBacks(plan: Plan, history: readonly HistoryEvent[]): Pla
 }
 
 /** A run that was stuck after a scenario has left out its majority phase, whose restarts could cure a plan without scenarios. */
-export function withoutSkippedCore(plan: Plan, history: readonly HistoryEvent[]): Plan {
-  const hadCore = history.some(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'core');
-  return hadCore || plan.core === undefined ? plan : withCore(plan, undefined);
+export function withoutSkippedMajorityPhase(plan: Plan, history: readonly HistoryEvent[]): Plan {
+  const hadMajorityPhase = history.some(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'core');
+  return hadMajorityPhase || plan.core === undefined ? plan : withMajorityPhase(plan, undefined);
 }
 
 /** The resolution of the simulated clock. */
@@ -100,8 +100,8 @@ export function withFaults(plan: Plan, faults: readonly FaultStep[]): Plan {
   return { ...plan, faults };
 }
 
-/** `undefined` removes the core phase. */
-export function withCore(plan: Plan, core: CorePlan | undefined): Plan {
+/** `undefined` removes the majority phase. */
+export function withMajorityPhase(plan: Plan, core: CorePlan | undefined): Plan {
   if (core !== undefined) return { ...plan, core };
   const { core: _core, ...rest } = plan;
   return { ...rest, phases: { ...plan.phases, coreMs: 0 } };

@@ -3,7 +3,7 @@
  * finding which faults matter. Operations stay drawn, because a script would not repeat their timing.
  */
 import { type FaultStep, type Ms, type Plan, roundMs, type Timing } from '../../core/index.ts';
-import { keepSteps, moveReadBacks, withCore, withFaults, withPhases } from './plan-edits.ts';
+import { keepSteps, moveReadBacks, withMajorityPhase, withFaults, withPhases } from './plan-edits.ts';
 import { reduceOperations, warp } from './reductions.ts';
 import { ddmin, type Search, type Timeline, timelineOf } from './search.ts';
 
@@ -20,10 +20,10 @@ export async function reduceRealPlan(search: Search, timing: Timing, withRoles: 
   const shorter = endingAfterFinding(search);
   await search.attemptAny([withRoles(shorter), shorter]);
   if (search.best.faults.length > 0)
-    await search.attempt(withoutIdleTime(withCore(withFaults(search.best, []), undefined), timelineOf(search.trial.history)));
+    await search.attempt(withoutIdleTime(withMajorityPhase(withFaults(search.best, []), undefined), timelineOf(search.trial.history)));
   for (let before: Plan | undefined; before !== search.best && !search.stopped; ) {
     before = search.best;
-    await search.attempt(withCore(search.best, undefined));
+    await search.attempt(withMajorityPhase(search.best, undefined));
     await keepOneFault(search, timing);
     await search.attempt(endingAfterFinding(search));
     await removeFaults(search);

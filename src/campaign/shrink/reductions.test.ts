@@ -9,7 +9,7 @@ import {
   moveClients,
   reduceClients,
   reduceConfig,
-  reduceCore,
+  reduceMajorityPhase,
   reduceFaults,
   reduceNodes,
   reduceOperations,
@@ -41,7 +41,7 @@ describe('faults', () => {
     expect(search.best.faults.map(({ id }) => id)).toEqual(['f2', 'f6']);
   });
 
-  it('are removed with the core phase, or stop by stop', async () => {
+  it('are removed with the majority phase, or stop by stop', async () => {
     const core = {
       stops: [
         { node: 'n1', how: 'dead' },
@@ -51,11 +51,11 @@ describe('faults', () => {
     };
     const plan: Plan = { ...smallPlan, phases: { ...smallPlan.phases, coreMs: 500 }, core };
     const needless = searchFrom(plan, () => true);
-    await reduceCore(needless);
+    await reduceMajorityPhase(needless);
     expect(needless.best.core).toBeUndefined();
     expect(needless.best.phases.coreMs).toBe(0);
     const needed = searchFrom(plan, (candidate) => candidate.core?.stops.some(({ node }) => node === 'n1') === true);
-    await reduceCore(needed);
+    await reduceMajorityPhase(needed);
     expect(needed.best.core).toEqual({ stops: [{ node: 'n1', how: 'dead' }], cuts: [] });
   });
 });

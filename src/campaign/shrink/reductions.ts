@@ -19,7 +19,7 @@ import {
   keepSteps,
   moveReadBacks,
   nameTargets,
-  withCore,
+  withMajorityPhase,
   withFaults,
   withPhases,
   withScript,
@@ -27,27 +27,27 @@ import {
 } from './plan-edits.ts';
 import { ddmin, phaseOf, type Search, type Timeline, timelineOf } from './search.ts';
 
-/** Removes the core phase, or at least single stops and cuts of it. */
-export async function reduceCore(search: Search): Promise<void> {
+/** Removes the majority phase, or at least single stops and cuts of it. */
+export async function reduceMajorityPhase(search: Search): Promise<void> {
   const { best } = search;
   if (best.core === undefined && best.phases.coreMs === 0) return;
-  if (await search.attempt(withCore(best, undefined))) return;
-  await search.attemptAny(withoutCoreStops(search.best));
+  if (await search.attempt(withMajorityPhase(best, undefined))) return;
+  await search.attemptAny(withoutMajorityStops(search.best));
   for (const name of ['stops', 'cuts'] as const) {
     const { core } = search.best;
     if (core === undefined) return;
     for (let at = core[name].length - 1; at >= 0; at -= 1) {
       const now = search.best.core;
-      if (now !== undefined) await search.attempt(withCore(search.best, { ...now, [name]: now[name].filter((_, i) => i !== at) }));
+      if (now !== undefined) await search.attempt(withMajorityPhase(search.best, { ...now, [name]: now[name].filter((_, i) => i !== at) }));
     }
   }
 }
 
-function* withoutCoreStops(plan: Plan): Generator<Plan> {
+function* withoutMajorityStops(plan: Plan): Generator<Plan> {
   if (plan.core === undefined) return;
-  yield withCore(plan, { stops: [], cuts: [] });
-  yield withCore(plan, { ...plan.core, stops: [] });
-  yield withCore(plan, { ...plan.core, cuts: [] });
+  yield withMajorityPhase(plan, { stops: [], cuts: [] });
+  yield withMajorityPhase(plan, { ...plan.core, stops: [] });
+  yield withMajorityPhase(plan, { ...plan.core, cuts: [] });
 }
 
 /** Removes steps of the schedule. */
@@ -384,7 +384,7 @@ export function withoutNodes(plan: Plan, gone: ReadonlySet<NodeId>, timeline: Ti
   // References are replaced while the nodes that they may stand for still exist. Names of removed nodes are removed afterwards.
   const settled = keepSteps(plan, new Set(steps.map(({ id }) => id)), timeline).faults.flatMap((step) => withoutNames(step, gone) ?? []);
   const smaller: Plan = { ...withFaults(plan, settled), system: { ...plan.system, nodes, variants } };
-  return withHomes(withoutNodesInCoreAndClocks(smaller, gone), plan.system.nodes, homeless);
+  return withHomes(withoutNodesInMajorityAndClocks(smaller, gone), plan.system.nodes, homeless);
 }
 
 function withoutNames(step: FaultStep, gone: ReadonlySet<NodeId>): FaultStep | undefined {
@@ -412,14 +412,14 @@ function without<T extends string | readonly NodeId[]>(target: T, gone: Readonly
   return left.length === 0 && target.length > 0 ? undefined : left;
 }
 
-function withoutNodesInCoreAndClocks(plan: Plan, gone: ReadonlySet<NodeId>): Plan {
+function withoutNodesInMajorityAndClocks(plan: Plan, gone: ReadonlySet<NodeId>): Plan {
   const { core, simulation } = plan;
   const stops = core?.stops.filter(({ node }) => !gone.has(node)) ?? [];
   const cuts = core?.cuts.filter(({ from, to }) => !gone.has(from) && !gone.has(to)) ?? [];
-  const cored = core === undefined ? plan : withCore(plan, { stops, cuts });
-  if (simulation === undefined) return cored;
+  const pruned = core === undefined ? plan : withMajorityPhase(plan, { stops, cuts });
+  if (simulation === undefined) return pruned;
   const clocks = Object.fromEntries(Object.entries(simulation.clocks).filter(([node]) => !gone.has(node)));
-  return { ...cored, simulation: { ...simulation, clocks } };
+  return { ...pruned, simulation: { ...simulation, clocks } };
 }
 
 function withHomes(plan: Plan, before: readonly NodeId[], homeless: 'rehome' | 'drop'): Plan {

@@ -7,7 +7,7 @@ import { defined, type FaultReport, type HistoryEvent, type Plan, type ScriptedO
 import { buildId, type Expansion } from '../../run/index.ts';
 import { openRun, runFiles, writeAtomically } from '../../store/index.ts';
 import { parsePlan, portablePlan } from '../../suite/index.ts';
-import { keepSteps, withoutSkippedCore, withPhases, withScript } from './plan-edits.ts';
+import { keepSteps, withoutSkippedMajorityPhase, withPhases, withScript } from './plan-edits.ts';
 import { type Timeline, timelineOf } from './search.ts';
 import { shrunkName } from './shrink-result.ts';
 
@@ -63,6 +63,6 @@ export function makePortable(dir: string): void {
 export function withLoadCutAt(plan: Plan, loadMs: number, history: readonly HistoryEvent[]): Plan {
   if (loadMs >= plan.phases.safetyMs) return plan;
   const timeline = timelineOf(history);
-  const reached = keepSteps(withoutSkippedCore(plan, history), new Set(timeline.steps.keys()), timeline);
+  const reached = keepSteps(withoutSkippedMajorityPhase(plan, history), new Set(timeline.steps.keys()), timeline);
   return withPhases(reached, { safetyMs: Math.ceil(loadMs) });
 }

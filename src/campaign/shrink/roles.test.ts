@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultStep, Plan } from '../../core/index.ts';
-import { withRoleInCore, withRoles } from './roles.ts';
+import { withRoleInMajorityPhase, withRoles } from './roles.ts';
 import { historyOf, nemesis, phase, smallPlan } from './test-plans.ts';
 
 const kill = (id: string, target: string | string[]): FaultStep => ({ id, kind: 'kill', target, when: { atMs: 0 } });
@@ -46,6 +46,6 @@ it('keeps the names if no node has reported that it leads', () => {
 });
 
 it('notes whether the majority phase did without the leader', () => {
-  expect(withRoleInCore(run).core).toHaveProperty('stopsLeader', true);
-  expect(withRoleInCore({ ...run, elections: elections.slice(0, 1) })).toEqual(plan);
+  expect(withRoleInMajorityPhase(run).core).toHaveProperty('stopsLeader', true);
+  expect(withRoleInMajorityPhase({ ...run, elections: elections.slice(0, 1) })).toEqual(plan);
 });

@@ -57,7 +57,7 @@ function roleOf(target: LinkEnd, { nodes, leader, earlier }: Moment): string | u
 }
 
 /** Notes it in the plan if the majority phase of the run did without the leader. */
-export function withRoleInCore({ plan, history, elections }: LedRun): Plan {
+export function withRoleInMajorityPhase({ plan, history, elections }: LedRun): Plan {
   const fromMs = startOf('core', history);
   const leader = fromMs === undefined ? undefined : leaderAt(fromMs, elections);
   if (plan.core?.stops.some(({ node }) => node === leader) !== true) return plan;

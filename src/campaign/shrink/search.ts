@@ -163,11 +163,11 @@ async function sweep<T>(
 /** The size of a failing run. */
 export interface PlanSize {
   /**
-   * Invocations of the plan's clients in the run. Operations of the phases after the load (probes of the core phase, final reads) count
+   * Invocations of the plan's clients in the run. Operations of the phases after the load (probes of the majority phase, final reads) count
    * only if the finding names an event of that phase: then the violation needs them.
    */
   readonly operations: number;
-  /** Steps of the schedule, and the stops and cuts of the core phase. */
+  /** Steps of the schedule, and the stops and cuts of the majority phase. */
   readonly faults: number;
   readonly nodes: number;
 }

@@ -18,10 +18,10 @@ import { parsePlan } from '../../suite/index.ts';
 import { listRuns } from '../planned-runs.ts';
 import { runCampaign } from '../run-campaign.ts';
 import { allClassesOf, classesOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
-import { withoutMinOk, withoutSkippedCore, withPhases, withReadBacks } from './plan-edits.ts';
+import { withoutMinOk, withoutSkippedMajorityPhase, withPhases, withReadBacks } from './plan-edits.ts';
 import { asShrunk, makePortable, withLoadCutAt } from './regression-plan.ts';
 import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
-import { withRoleInCore, withRoles } from './roles.ts';
+import { withRoleInMajorityPhase, withRoles } from './roles.ts';
 import { searchScenarios } from './scenario-search.ts';
 import { type PlanSize, type SearchEnd, sizeOf } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
@@ -70,7 +70,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   if (failure === undefined || run === undefined) throw noViolation(stored, first.verdict);
   const led = { plan: stored, history: run.history, elections: electionsOf(run, stored, system) };
   // A run with its scenarios would put back each fault that the search removes.
-  const whole = withoutMinOk(withReadBacks(withoutSkippedCore(withoutAims(stored), run.history), run.history), run.history);
+  const whole = withoutMinOk(withReadBacks(withoutSkippedMajorityPhase(withoutAims(stored), run.history), run.history), run.history);
   // A run that was stopped at its violation may have a time limit of hours.
   const { reason, durationMs } = first.verdict;
   const fixed = reason === undefined ? whole : withLoadCutAt(whole, STOPPED_LOAD_FACTOR * durationMs, run.history);
@@ -92,7 +92,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   const before = sizeOfCandidate(start);
   report(start);
 
-  const plans = scenarioPlans(withRoleInCore(led), evidenceIn(first.verdict, classes), system);
+  const plans = scenarioPlans(withRoleInMajorityPhase(led), evidenceIn(first.verdict, classes), system);
   const countUntilMs = beganAtMs + COUNTING_FACTOR * first.verdict.durationMs;
   const alone = await searchScenarios({
     ...common,

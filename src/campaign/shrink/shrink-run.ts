@@ -27,14 +27,21 @@ import {
   simulateRun,
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
-import { reduceRoles, withExactTimes, withoutMinOk, withoutScriptOvertime, withoutSkippedCore, withReadBacks } from './plan-edits.ts';
+import {
+  reduceRoles,
+  withExactTimes,
+  withoutMinOk,
+  withoutScriptOvertime,
+  withoutSkippedMajorityPhase,
+  withReadBacks,
+} from './plan-edits.ts';
 import {
   cutOperations,
   drawnSettings,
   mergeKeys,
   reduceClients,
   reduceConfig,
-  reduceCore,
+  reduceMajorityPhase,
   reduceFaults,
   reduceNodes,
   reduceOperations,
@@ -167,7 +174,7 @@ async function runWithFixedSteps(aimed: SimulatedRun, failure: FailureClass, sys
   if (plan.aims === undefined && plan.limits.minOk === undefined && plan.isShrunk !== true) return asFailed(aimed, failure);
   // The stored times come first, because they are easier to read.
   for (const timed of plan.aims === undefined ? [plan] : [plan, withExactTimes(plan, history)]) {
-    const fixed = withReadBacks(withoutSkippedCore(withoutAims(timed), history), history);
+    const fixed = withReadBacks(withoutSkippedMajorityPhase(withoutAims(timed), history), history);
     const expansion = resolvePlan(withoutScriptOvertime(withoutMinOk(fixed, history), history), systems);
     const failed = asFailed(await simulate(expansion), failure);
     if (failed !== undefined) return failed;
@@ -287,7 +294,7 @@ export async function shrinkPlan(options: ShrinkPlanOptions): Promise<ShrunkPlan
   const search = new Search(options.plan, options.trial, options);
   const reductions: readonly ((search: Search) => Promise<void>)[] = [
     (now) => scriptOperations(now, options.scriptOf),
-    reduceCore,
+    reduceMajorityPhase,
     cutOperations,
     reduceFaults,
     reduceOperations,

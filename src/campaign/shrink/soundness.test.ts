@@ -26,15 +26,15 @@ describe('a reduced plan is sound', () => {
     expect(isSound(withNodes(['n1'], lose('f1', 'majority')), original, seen)).toBe(true);
   });
 
-  it('if no more nodes lie than the system can bear, also in the core phase', () => {
+  it('if no more nodes lie than the system can bear, also in the majority phase', () => {
     const system = builtInSystems.get('pbft');
     const lie = { id: 'f1', kind: 'equivocation', target: ['n1'], when: { atMs: 1 } } as unknown as FaultStep;
     const original = withNodes(five, lie);
     expect(isSound(withNodes(five.slice(0, 4), lie), original, seen, system)).toBe(true);
     expect(isSound(withNodes(five.slice(0, 3), lie), original, seen, system)).toBe(false);
     expect(isSound(withNodes(five.slice(0, 3)), original, seen, system)).toBe(true);
-    const inCore = { stops: [{ node: 'n2', how: 'equivocation' }], cuts: [] };
-    expect(isSound({ ...withNodes(five, lie), core: inCore }, original, seen, system)).toBe(false);
+    const inMajorityPhase = { stops: [{ node: 'n2', how: 'equivocation' }], cuts: [] };
+    expect(isSound({ ...withNodes(five, lie), core: inMajorityPhase }, original, seen, system)).toBe(false);
   });
 
   it('if the system promises to survive its faults with its settings', () => {

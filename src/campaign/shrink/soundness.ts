@@ -1,5 +1,5 @@
 import {
-  coreSteps,
+  majoritySteps,
   defaultSimulation,
   type FaultStep,
   faultKindOf,
@@ -39,7 +39,7 @@ function kindsOf({ faults, simulation }: Plan): string[] {
 }
 
 function stepsOf({ faults, core }: Plan): FaultStep[] {
-  return core === undefined ? [...faults] : [...faults, ...coreSteps(core)];
+  return core === undefined ? [...faults] : [...faults, ...majoritySteps(core)];
 }
 
 /** How many nodes may lie in this plan. No limit if none does. */

@@ -76,8 +76,8 @@ it('the description names nodes that stay down because their disk is lost or dam
       nemesis('fault-end', 321, { id: 'f1', state: 'in-force', effect: { exited: ['n3'], lost: ['n3'] } }),
       ...rest,
     );
-    const { core: _core, ...withoutCore } = plan;
-    return describeSteps({ ...withoutCore, faults }, events);
+    const { core: _core, ...withoutMajorityPhase } = plan;
+    return describeSteps({ ...withoutMajorityPhase, faults }, events);
   };
   const begins = '    0.120 s  f1: disk-loss of n3; n3 stays down: its disk is gone';
   expect(linesWith(phase('heal', 500))).toEqual([begins]);
@@ -91,7 +91,7 @@ it('the description names nodes that stay down because their disk is lost or dam
   ]);
 });
 
-it('the description marks a core phase without stops, and its probes', () => {
+it('the description marks a majority phase without stops, and its probes', () => {
   const events = historyOf(phase('core', 10), client('invoke', 11, 0, {}), client('ok', 12, 0, {}), phase('heal', 20));
   const everybody = { ...plan, faults: [], core: { stops: [], cuts: [] } };
   expect(describeSteps(everybody, events)).toEqual([

@@ -20,7 +20,7 @@ import {
   defaultPhases,
   type Expansion,
   faultSupport,
-  localCoreMs,
+  localMajorityPhaseMs,
   resolvePlan,
   type SimulatedRun,
   simulateRun,
@@ -245,7 +245,7 @@ function toProcesses({ simulation: _, ...plan }: Plan, systems: Systems): MovedP
   const { phases, system } = plan;
   const lost = plan.faults.filter((step) => !faults.includes(step));
   // In virtual time, waiting long costs nothing. With real processes, the user waits too.
-  const coreMs = localCoreMs(timingOf(findSystem(systems, system), system.config));
+  const coreMs = localMajorityPhaseMs(timingOf(findSystem(systems, system), system.config));
   return {
     plan: {
       ...plan,

@@ -193,11 +193,11 @@ export function reportLeftOut(left: readonly LeftBehind[]): void {
   if (left.length > 0) process.stderr.write(`faultline: left out on real processes: ${listLeftOut(left)}\n`);
 }
 
-/** The stops and cuts of the core phase are reported like faults, so they are counted here too. */
+/** The stops and cuts of the majority phase are reported like faults, so they are counted here too. */
 function faultCounts({ faults, aims, core, phases }: Plan): string {
   if (aims?.only !== undefined) return `scenario ${aims.only.name}`;
   if (aims?.hasFailovers === true) return 'failover scenarios';
   if (aims !== undefined && faults.length === 0) return 'faults aimed at its goals';
-  const ofCore = core === undefined || phases.coreMs === 0 ? 0 : core.stops.length + core.cuts.length;
-  return plural(faults.length + ofCore, 'fault');
+  const ofMajorityPhase = core === undefined || phases.coreMs === 0 ? 0 : core.stops.length + core.cuts.length;
+  return plural(faults.length + ofMajorityPhase, 'fault');
 }

@@ -29,7 +29,7 @@ it.each<[string, object[], object, string[]]>([
   });
 });
 
-it('frames pass the proxies if the core phase cuts a link one way', () => {
+it('frames pass the proxies if the majority phase cuts a link one way', () => {
   const core = { stops: [], cuts: [{ from: 'n1', to: 'n2' }] };
   expect(trafficOf({ faults: [], core }, resolved({ framed: true })).proxiesPeers).toBe(true);
 });

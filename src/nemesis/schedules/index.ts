@@ -17,7 +17,7 @@ import { randomSchedule } from './random-faults.ts';
 import { swarm } from './swarm.ts';
 import { upgrade } from './upgrade.ts';
 
-export { drawCore } from './core-nodes.ts';
+export { drawMajority } from './majority-nodes.ts';
 export { isAddedTask, maintenance } from './maintenance.ts';
 export { instantMs, randomSchedule, requireDrawable } from './random-faults.ts';
 export { latestStartOf, servedMs, takesNodeAway } from './steps.ts';

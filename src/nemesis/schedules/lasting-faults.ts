@@ -1,6 +1,6 @@
 /**
  * Some faults take nodes away until the phase ends: so one leader after another is lost. In half of
- * these plans the nodes come back when the core phase takes away others; in the rest they stay
+ * these plans the nodes come back when the majority phase takes away others; in the rest they stay
  * away, and whatever waits for them waits forever.
  */
 import {
@@ -17,7 +17,7 @@ import {
   stateUnder,
   unroll,
 } from '../../core/index.ts';
-import { drawStops } from './core-nodes.ts';
+import { drawStops } from './majority-nodes.ts';
 import { aimedAt, isRoleOfOneNode, startOf, type Wrapping } from './steps.ts';
 import type { SwarmRequest } from './swarm-request.ts';
 

@@ -43,7 +43,7 @@ export class FaultCounts {
   /** Adds the faults of one run. */
   add(faults: readonly FaultReport[]): void {
     const seen = new Set<FaultKind>();
-    // Faults of the core phase are left out: they would hide a kind that never takes effect under load.
+    // Faults of the majority phase are left out: they would hide a kind that never takes effect under load.
     for (const { kind, state } of scheduledFaults(faults)) {
       const count = getOrInsert(this.#kinds, kind, () => ({ kind, seeds: 0, inForce: 0, idle: 0, merged: 0, missing: 0 }));
       if (!seen.has(kind)) count.seeds += 1;

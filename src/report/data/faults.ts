@@ -1,6 +1,6 @@
 import {
   commonNameOf,
-  coreSteps,
+  majoritySteps,
   cutOf,
   defined,
   type FaultStep,
@@ -146,7 +146,7 @@ export class NemesisCollector {
 
 /** Like `faultStepOf`, for a caller that looks up many faults. */
 export function stepFinder({ faults, core }: Pick<Plan, 'faults' | 'core'>): (id: string) => FaultStep | undefined {
-  const steps = new Map([...(core === undefined ? [] : coreSteps(core)), ...faults].map((step) => [step.id, step]));
+  const steps = new Map([...(core === undefined ? [] : majoritySteps(core)), ...faults].map((step) => [step.id, step]));
   return (id) => steps.get(id);
 }
 

@@ -106,7 +106,7 @@ describe('messages of a report', () => {
     expect([held.fate[0], held.untilUs[0]]).toEqual([messageOutcomeCodes.held, 200_000]);
   });
 
-  it('are lost on links that the core phase cut', () => {
+  it('are lost on links that the majority phase cut', () => {
     const node = 'n5';
     const plan = { ...base.plan, faults: [], core: { stops: [{ node, how: 'cut-off' as const }], cuts: [{ from: 'n1', to: 'n2' }] } };
     const begin = (index: number, id: string, target: string): HistoryEvent =>

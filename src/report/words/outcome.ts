@@ -67,7 +67,7 @@ export function nameFaultState(state: FaultReport['state'] | 'unended'): string 
   return state === 'in-force' ? 'active' : state;
 }
 
-/** Faults of the schedule, without those of the core phase, which are always active. */
+/** Faults of the schedule, without those of the majority phase, which are always active. */
 export function scheduledFaults(faults: readonly FaultReport[]): readonly FaultReport[] {
   return faults.filter(({ ofCore }) => ofCore !== true);
 }

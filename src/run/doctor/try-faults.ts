@@ -26,7 +26,7 @@ import { FaultCheck } from '../checks/fault-check.ts';
 import type { ClientProgram } from '../client-program/client-program.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
-import { awaitConvergence, convergenceBound } from '../phases/core-phase.ts';
+import { awaitConvergence, convergenceBound } from '../phases/majority-phase.ts';
 import { type Expansion, faultSupport } from '../plan/expand.ts';
 import type { NodeReports } from './node-reports.ts';
 import type { TriedStep } from './tried-step.ts';

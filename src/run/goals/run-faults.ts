@@ -31,7 +31,7 @@ import {
   type ScenarioVerdict,
   unmetByRandomFault,
 } from '../../nemesis/index.ts';
-import type { CoreResult } from '../phases/core-phase.ts';
+import type { MajorityResult } from '../phases/majority-phase.ts';
 import { faultSupport } from '../plan/expand.ts';
 import { durabilityOf, servicesThatFailOver } from '../plan/scenarios.ts';
 import type { Activity } from './activity.ts';
@@ -67,7 +67,7 @@ export class RunFaults {
   /** Set when the scenarios are over. */
   #waitsFor: string | undefined;
   /** Set when the run has ended. */
-  #final: { readonly faults: readonly FaultReport[]; readonly core: CoreResult | undefined } | undefined;
+  #final: { readonly faults: readonly FaultReport[]; readonly majority: MajorityResult | undefined } | undefined;
 
   constructor(options: RunFaultsOptions) {
     const { plan, system, activity } = options;
@@ -118,8 +118,8 @@ export class RunFaults {
     this.#executor.stop();
   }
 
-  beginCore(done: Done): void {
-    this.#executor.beginCore(done);
+  beginMajorityPhase(done: Done): void {
+    this.#executor.beginMajorityPhase(done);
   }
 
   healAll(done: Done): void {
@@ -132,9 +132,9 @@ export class RunFaults {
   }
 
   /** To be called at the end of the run. */
-  verdict(faults: readonly FaultReport[], core: CoreResult | undefined): ScenarioVerdict {
+  verdict(faults: readonly FaultReport[], majority: MajorityResult | undefined): ScenarioVerdict {
     const { plan, sentCount } = this.#options;
-    this.#final = { faults, core };
+    this.#final = { faults, majority };
     const { results, remarks, goals: ofScenarios } = judgeScenarios(this.#runner);
     const goals = [...this.#options.nemesis.missingVoters().map(returnGoal), ...ofScenarios];
     const script = requiredScriptOf(plan);
@@ -181,7 +181,7 @@ export class RunFaults {
       decided: () => decisions.toPlan(),
       reports: () => this.#final?.faults ?? nemesis.reports(),
       hasViolation: isDecided,
-      coreOutcome: () => outcomeOf(this.#final?.core),
+      majorityOutcome: () => outcomeOf(this.#final?.majority),
     };
   }
 
@@ -235,8 +235,8 @@ function returnGoal({ node, reason }: MissingVoter): Goal {
   return goal(text, false);
 }
 
-function outcomeOf(core: CoreResult | undefined): ReturnType<RunView['coreOutcome']> {
-  if (core === undefined) return undefined;
-  if (core.state === 'unavailable') return 'unavailable';
-  return core.state === 'served' || core.state === 'slow' ? 'served' : 'failed';
+function outcomeOf(majority: MajorityResult | undefined): ReturnType<RunView['majorityOutcome']> {
+  if (majority === undefined) return undefined;
+  if (majority.state === 'unavailable') return 'unavailable';
+  return majority.state === 'served' || majority.state === 'slow' ? 'served' : 'failed';
 }

@@ -1,6 +1,6 @@
 /**
  * The goals that concern a run as a whole. They follow from its history and its faults, so they also apply to runs of earlier releases.
- * Operations after the load phase (probes, final reads) say nothing about the load, and the stops of the core phase need no traffic.
+ * Operations after the load phase (probes, final reads) say nothing about the load, and the stops of the majority phase need no traffic.
  */
 import {
   type FaultReport,

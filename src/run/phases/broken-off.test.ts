@@ -61,7 +61,7 @@ describe('a run whose harness was killed', () => {
     expect(data.includes(startedAt.toISOString())).toBe(true);
   });
 
-  it('has the faults of the core phase marked as such', () => {
+  it('has the faults of the majority phase marked as such', () => {
     const begin: HistoryEvent = {
       index: history.length,
       time: 5e9,

@@ -3,8 +3,8 @@ import { raft } from '../../../nodes/raft/system.ts';
 import { GRACE_FACTOR, type Json, type Plan } from '../../core/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
 import { raftSmokePlan } from '../plan/test-plan.ts';
-import type { CoreResult } from './core-phase.ts';
-import { timeoutFactorOf } from './core-phase.ts';
+import type { MajorityResult } from './majority-phase.ts';
+import { timeoutFactorOf } from './majority-phase.ts';
 import type { NodeAnswers } from './final-reads.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 
@@ -29,7 +29,7 @@ const bodies = new Map([
   ['n1', body('n1', 0)],
   ['n2', body('n2', 82)],
 ]);
-const stuck: CoreResult = { state: 'stuck', waitedMs: 1000, waitedFor: 'agreement', bodies };
+const stuck: MajorityResult = { state: 'stuck', waitedMs: 1000, waitedFor: 'agreement', bodies };
 const apart: LivenessEvidence['convergence'] = { state: 'apart', waitedMs: 2034, bodies };
 const converged: LivenessEvidence['convergence'] = { state: 'converged', afterMs: 12.3 };
 
@@ -38,7 +38,7 @@ const answersOf = (okCount: number, errors: NodeAnswers['errors']): NodeAnswers 
 describe('the liveness result', () => {
   it('is unknown if the run ended before convergence', () => {
     expect(livenessOf({}, plan, resolved(raft))).toMatchObject({ verdict: 'unknown', findings: [] });
-    expect(livenessOf({ core: { state: 'served', afterMs: 1, againMs: 1 } }, plan, resolved(raft)).verdict).toBe('unknown');
+    expect(livenessOf({ majority: { state: 'served', afterMs: 1, againMs: 1 } }, plan, resolved(raft)).verdict).toBe('unknown');
   });
 
   it("is unknown if no operation of a user's system was ever answered ok", () => {
@@ -93,26 +93,26 @@ describe('the liveness result', () => {
     expect(verdictWith(['not-leader', 'timeout', 'timeout'])).toBe('invalid');
   });
 
-  it('is valid if the healed cluster converged, and the core served or could not serve in theory', () => {
+  it('is valid if the healed cluster converged, and the majority served or could not serve in theory', () => {
     expect(livenessOf({ convergence: converged }, plan, resolved(raft))).toEqual({
       verdict: 'valid',
       findings: [],
       data: { afterMs: 12, state: 'converged' },
     });
-    for (const core of [
+    for (const majority of [
       { state: 'served', afterMs: 1, againMs: 1 },
       { state: 'unavailable', why: 'so' },
     ] as const)
-      expect(livenessOf({ core, convergence: converged }, plan, resolved(raft))).toMatchObject({
+      expect(livenessOf({ majority, convergence: converged }, plan, resolved(raft))).toMatchObject({
         verdict: 'valid',
-        data: { core: core.state },
+        data: { core: majority.state },
       });
   });
 
-  it('is invalid for a stuck core, with its missing nodes, the reason and the status of each node', () => {
+  it('is invalid for a stuck majority, with its missing nodes, the reason and the status of each node', () => {
     for (const convergence of [undefined, converged, { state: 'unavailable', why: 'so' }] as const) {
       const { verdict, findings } = livenessOf(
-        { core: stuck, ...(convergence === undefined ? {} : { convergence }) },
+        { majority: stuck, ...(convergence === undefined ? {} : { convergence }) },
         plan,
         resolved(raft),
       );
@@ -125,9 +125,9 @@ describe('the liveness result', () => {
     }
   });
 
-  it('names the failed probe, and how long the core was held', () => {
-    const core = { ...stuck, waitedFor: 'write', heldMs: 900, trouble: 'the last, at n1, ended with no-leader' } as const;
-    expect(livenessOf({ core }, plan, resolved(raft)).findings[0]?.message).toContain(
+  it('names the failed probe, and how long the majority was held', () => {
+    const majority = { ...stuck, waitedFor: 'write', heldMs: 900, trouble: 'the last, at n1, ended with no-leader' } as const;
+    expect(livenessOf({ majority }, plan, resolved(raft)).findings[0]?.message).toContain(
       'The majority (n1, n2; n3 cut off) served at first, but 0.9 s later it did not serve again within 1.0 s of virtual time (`core`): ' +
         'no write was answered ok (the last, at n1, ended with no-leader). n1 follows',
     );
@@ -174,8 +174,8 @@ describe('the liveness result', () => {
     );
   });
 
-  it('has both findings if neither the core served nor the healed cluster converged', () => {
-    const { findings, reason } = livenessOf({ core: stuck, convergence: apart }, plan, resolved(raft));
+  it('has both findings if neither the majority served nor the healed cluster converged', () => {
+    const { findings, reason } = livenessOf({ majority: stuck, convergence: apart }, plan, resolved(raft));
     expect(findings.map(({ rule }) => rule)).toEqual(['core-stuck', 'no-convergence']);
     expect(reason).toBe(findings.map(({ message }) => message).join(' '));
   });
@@ -216,13 +216,13 @@ describe('the liveness result', () => {
   });
 
   it('has notes on phases that were slow or impossible', () => {
-    expect(livenessRemarks({ core: stuck, convergence: converged })).toEqual([]);
+    expect(livenessRemarks({ majority: stuck, convergence: converged })).toEqual([]);
     expect(
-      livenessRemarks({ core: { state: 'slow', afterMs: 20, againMs: 1500.4 }, convergence: { state: 'slow', afterMs: 2500 } }).map(
+      livenessRemarks({ majority: { state: 'slow', afterMs: 20, againMs: 1500.4 }, convergence: { state: 'slow', afterMs: 2500 } }).map(
         (remark) => remark.replace(/ .*/, ''),
       ),
     ).toEqual(['slow:', 'slow:']);
-    expect(livenessRemarks({ core: { state: 'unavailable', why: 'a' }, convergence: { state: 'unavailable', why: 'b' } })).toEqual([
+    expect(livenessRemarks({ majority: { state: 'unavailable', why: 'a' }, convergence: { state: 'unavailable', why: 'b' } })).toEqual([
       'a',
       'b',
     ]);

@@ -21,7 +21,7 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
-import { type Convergence, type CoreResult, coreNodes, unavailableResult } from './core-phase.ts';
+import { type Convergence, type MajorityResult, majorityNodes, unavailableResult } from './majority-phase.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
 import { type Probed, recoveryFindings } from './recovery.ts';
 import {
@@ -37,7 +37,7 @@ import {
 
 /** What the phases after the load have shown so far. A field is absent if its phase did not begin or did not finish. */
 export interface LivenessEvidence {
-  core?: CoreResult;
+  majority?: MajorityResult;
   convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };
   /** Results of the final reads, for nodes that are up. */
   answers?: ReadonlyMap<NodeId, NodeAnswers>;
@@ -63,12 +63,12 @@ export interface LivenessEvidence {
   hasActed?: boolean;
 }
 
-const coreStuck: RuleExplanation = {
+const majorityStuck: RuleExplanation = {
   anomaly: 'liveness violated',
   title: 'a healthy majority did not serve',
   why: 'A majority whose nodes run and reach each other must be able to agree and answer clients.',
 };
-const coreRestless: RuleExplanation = {
+const majorityRestless: RuleExplanation = {
   title: 'a healthy majority kept replacing its leader',
   why: 'A leader that a majority reaches must stay, whoever else cannot reach it: each election interrupts the service.',
 };
@@ -78,15 +78,15 @@ const noConvergence: RuleExplanation = {
 };
 
 /**
- * Checks that the core served, that the healed cluster converged, and that each of its nodes answers. If the run ended before convergence,
- * the result is unknown unless there is a finding.
+ * Checks that the majority served, that the healed cluster converged, and that each of its nodes answers. If the run ended before
+ * convergence, the result is unknown unless there is a finding.
  */
 export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): CheckerResult {
   const isExcused = neverAnswered(evidence, plan) || didNotComeBack(evidence.late) || evidence.hasActed === false;
   const recovery = recoveryFindings(isExcused ? [] : (evidence.writes ?? []), plan);
   const findings = [
     ...recovery.findings,
-    ...coreFindings(evidence, plan, system),
+    ...majorityFindings(evidence, plan, system),
     ...lateFindings(evidence.late, plan),
     ...convergenceFindings(evidence, plan, system),
     ...answerFindings(evidence, plan),
@@ -103,7 +103,7 @@ function resultWithoutFindings(
   system: ResolvedSystem,
   recoveryDoubt: string | undefined,
 ): CheckerResult {
-  const { core, convergence } = evidence;
+  const { majority, convergence } = evidence;
   const exception = exceptionIn(evidence);
   if (exception !== undefined) {
     const reason = `${exception}. That may be a mistake in ${plan.system.from}, so it is not held against the node. To say that a node gives no answer, return false`;
@@ -130,19 +130,20 @@ function resultWithoutFindings(
   if (plan.phases.settleMs !== undefined && (evidence.bypassed ?? []).length > 0)
     return { verdict: 'unknown', reason: `${describeBypass(evidence)}, and this workload must read every node`, findings: [] };
   const data: JsonObject =
-    convergence.state === 'apart' ? {} : { afterMs: Math.round(convergence.afterMs), state: convergence.state, ...coreData(core) };
+    convergence.state === 'apart' ? {} : { afterMs: Math.round(convergence.afterMs), state: convergence.state, ...majorityData(majority) };
   return { verdict: 'valid', findings: [], data };
 }
 
 /** Notes on these phases for readers of the verdict, although nothing is wrong. */
 export function livenessRemarks(evidence: LivenessEvidence): string[] {
-  const { core, convergence, late, bypassed = [] } = evidence;
+  const { majority, convergence, late, bypassed = [] } = evidence;
   const remarks = lateRemarks(late);
   if (evidence.statusException !== undefined && exceptionIn(evidence) === undefined) remarks.push(evidence.statusException);
   if (bypassed.length > 0)
     remarks.push(`${describeBypass(evidence)}. Findings name a node only if results say which one answered: ok(value, { node })`);
-  if (core?.state === 'slow') remarks.push(`slow: the majority served only after ${formatDuration(Math.max(core.afterMs, core.againMs))}`);
-  if (core?.state === 'unavailable') remarks.push(core.why);
+  if (majority?.state === 'slow')
+    remarks.push(`slow: the majority served only after ${formatDuration(Math.max(majority.afterMs, majority.againMs))}`);
+  if (majority?.state === 'unavailable') remarks.push(majority.why);
   if (convergence?.state === 'unavailable') remarks.push(convergence.why);
   if (convergence?.state === 'slow')
     remarks.push(`slow: the nodes converged only ${formatDuration(convergence.afterMs)} after the faults were healed`);
@@ -150,11 +151,11 @@ export function livenessRemarks(evidence: LivenessEvidence): string[] {
 }
 
 /** The exception of a probe that kept a phase from being decided. */
-function exceptionIn({ core, convergence, late = [] }: LivenessEvidence): string | undefined {
+function exceptionIn({ majority, convergence, late = [] }: LivenessEvidence): string | undefined {
   const { node, lastFailure } = late.find((each) => isFinding(each) && each.start.lastFailure?.isException === true)?.start ?? {};
   if (lastFailure !== undefined) return `after a restart of ${node}, ${quoteFailure(lastFailure)}`;
-  const ofCore = core?.state === 'stuck' && core.waitedFor === 'agreement' ? describeException(core.bodies) : undefined;
-  return ofCore ?? (convergence?.state === 'apart' ? describeException(convergence.bodies) : undefined);
+  const ofMajority = majority?.state === 'stuck' && majority.waitedFor === 'agreement' ? describeException(majority.bodies) : undefined;
+  return ofMajority ?? (convergence?.state === 'apart' ? describeException(convergence.bodies) : undefined);
 }
 
 /** A key that cannot be read may be lost, and no checker would see that. Queries have goals of their own. */
@@ -187,45 +188,49 @@ function describeBypass({ bypassed = [] }: LivenessEvidence): string {
   return `the client chooses nodes itself, so the final reads for ${bypassed.join(', ')} may have gone to other nodes`;
 }
 
-function coreFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {
-  const { core, togetherAtStart } = evidence;
-  if (core === undefined || plan.core === undefined || neverAnswered(evidence, plan)) return [];
+function majorityFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {
+  const { majority, togetherAtStart } = evidence;
+  if (majority === undefined || plan.core === undefined || neverAnswered(evidence, plan)) return [];
   const states: Readonly<Record<string, string>> = { dead: 'dead', 'cut-off': 'cut off' };
   const away = plan.core.stops.map(({ node, how }) => `${node} ${states[how] ?? `lying (${how})`}`);
   const cuts = plan.core.cuts.map(({ from, to }) => `${from} -> ${to} cut`);
-  const who = `The majority (${[coreNodes(plan.system.nodes, plan.core).join(', '), [...away, ...cuts].join(', ') || 'nobody away'].join('; ')})`;
-  if (core.state === 'restless') {
-    const message = `${who} elected ${core.elections} leaders within ${formatDuration(core.waitedMs)}, though nothing changed around it.`;
-    const title = `a healthy majority elected ${core.elections} leaders, though nothing changed around it`;
-    return [{ rule: 'core-restless', title, message, about: coreRestless }];
+  const who = `The majority (${[majorityNodes(plan.system.nodes, plan.core).join(', '), [...away, ...cuts].join(', ') || 'nobody away'].join('; ')})`;
+  if (majority.state === 'restless') {
+    const message = `${who} elected ${majority.elections} leaders within ${formatDuration(majority.waitedMs)}, though nothing changed around it.`;
+    const title = `a healthy majority elected ${majority.elections} leaders, though nothing changed around it`;
+    return [{ rule: 'core-restless', title, message, about: majorityRestless }];
   }
-  if (core.state !== 'stuck' || (core.waitedFor === 'agreement' && describeException(core.bodies) !== undefined)) return [];
+  if (majority.state !== 'stuck' || (majority.waitedFor === 'agreement' && describeException(majority.bodies) !== undefined)) return [];
   // If there is no `converged`, or it was false before there was any data, it is unknown which values must be equal.
-  if (core.waitedFor === 'agreement' && plan.system.from !== undefined && (togetherAtStart === false || comparesAll(system, core.bodies)))
+  if (
+    majority.waitedFor === 'agreement' &&
+    plan.system.from !== undefined &&
+    (togetherAtStart === false || comparesAll(system, majority.bodies))
+  )
     return [];
-  const within = bound('core', core.waitedMs, plan.phases.coreMs, plan);
+  const within = bound('core', majority.waitedMs, plan.phases.coreMs, plan);
   const what =
-    core.heldMs === undefined
+    majority.heldMs === undefined
       ? `${who} did not serve ${within}`
-      : `${who} served at first, but ${formatDuration(core.heldMs)} later it did not serve again ${within}`;
-  const why = whyStuck(core, plan, system);
+      : `${who} served at first, but ${formatDuration(majority.heldMs)} later it did not serve again ${within}`;
+  const why = whyStuck(majority, plan, system);
   return [
     {
       rule: 'core-stuck',
-      title: `${coreStuck.title}: ${why}`,
-      message: describeNodes(`${what}: ${why}.`, system, core.bodies),
-      about: coreStuck,
-      evidence: { type: 'liveness', waitedFor: core.waitedFor, states: describeStatuses(core.bodies) } satisfies StuckEvidence,
+      title: `${majorityStuck.title}: ${why}`,
+      message: describeNodes(`${what}: ${why}.`, system, majority.bodies),
+      about: majorityStuck,
+      evidence: { type: 'liveness', waitedFor: majority.waitedFor, states: describeStatuses(majority.bodies) } satisfies StuckEvidence,
     },
   ];
 }
 
-function whyStuck(core: Extract<CoreResult, { state: 'stuck' }>, plan: Plan, system: ResolvedSystem): string {
-  const { waitedFor, trouble } = core;
+function whyStuck(majority: Extract<MajorityResult, { state: 'stuck' }>, plan: Plan, system: ResolvedSystem): string {
+  const { waitedFor, trouble } = majority;
   const last = trouble === undefined ? '' : ` (${trouble})`;
   switch (waitedFor) {
     case 'agreement':
-      return describeCoreDifference(system, plan, core.bodies);
+      return describeMajorityDifference(system, plan, majority.bodies);
     case 'write':
       return `no write was answered ok${last}`;
     case 'read':
@@ -347,10 +352,10 @@ function bound(setting: string, waitedMs: Ms, ms: Ms, { world }: Plan): string {
   return withinBound({ setting, ms, factor: Math.floor(waitedMs / Math.max(1, ms)) });
 }
 
-function coreData(core: CoreResult | undefined): JsonObject {
-  if (core === undefined) return {};
-  if (core.state !== 'served' && core.state !== 'slow') return { core: core.state };
-  return { core: core.state, coreAfterMs: Math.round(core.afterMs), coreAgainMs: Math.round(core.againMs) };
+function majorityData(majority: MajorityResult | undefined): JsonObject {
+  if (majority === undefined) return {};
+  if (majority.state !== 'served' && majority.state !== 'slow') return { core: majority.state };
+  return { core: majority.state, coreAfterMs: Math.round(majority.afterMs), coreAgainMs: Math.round(majority.againMs) };
 }
 
 interface LateEvidence {
@@ -499,8 +504,8 @@ function describeDifference(system: ResolvedSystem, plan: Plan, bodies: StatusRe
   return differences.join('; ') || 'they held the same data only after the time was over';
 }
 
-/** What differs between the nodes of a core. If links inside it are cut, only the first group of nodes that could serve is compared. */
-function describeCoreDifference(system: ResolvedSystem, plan: Plan, bodies: StatusResponses): string {
+/** What differs between the nodes of a majority. If links inside it are cut, only the first group of nodes that could serve is compared. */
+function describeMajorityDifference(system: ResolvedSystem, plan: Plan, bodies: StatusResponses): string {
   const { nodes, config } = plan.system;
   const whoServes = whoServesWith(system, config);
   const [group] = whoServes({ nodes, up: [...bodies.keys()], cuts: plan.core?.cuts ?? [] });

@@ -4,7 +4,7 @@ import { type CheckerResult, forAll, type Ms, type Plan, type ResolvedSystem } f
 import type { DecisionLog } from '../../nemesis/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
-import type { Convergence } from './core-phase.ts';
+import type { Convergence } from './majority-phase.ts';
 import type { FinalChecks } from './final-checks.ts';
 import type { KnownHangs } from './known-hangs.ts';
 import { type LivenessEvidence, livenessOf } from './liveness.ts';
@@ -71,7 +71,7 @@ export class RecoveryChecks {
   repairKnownHang(convergence: LivenessEvidence['convergence'], again: () => void): boolean {
     const { plan, recorder, hangs, evidence } = this.#options;
     if (plan.known === undefined || plan.system.services !== undefined || convergence === undefined) return false;
-    const { core: _, ...checked } = evidence;
+    const { majority: _, ...checked } = evidence;
     return hangs.repairCluster({ ...checked, convergence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged }, () => {
       this.#forgetProbes();
       again();

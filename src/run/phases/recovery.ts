@@ -30,7 +30,7 @@ const RETRY_MS: Ms = 200;
 export const ATTEMPTS = 3;
 /** A replica that has still failed after the faults must answer this many calls in a row, since a part of its pool may be dead. */
 const STREAK = 8;
-/** The probes of the core phase have lower numbers. */
+/** The probes of the majority phase have lower numbers. */
 const FIRST_PROBE = 5000;
 /** So many writes are drawn to learn their kinds. One is too few, because a compare-and-swap may never succeed. */
 const SAMPLED_WRITES = 16;

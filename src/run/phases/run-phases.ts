@@ -45,13 +45,13 @@ import { hadEffect, type ServiceRecord } from '../record/figures.ts';
 import { timesUnableToServe, timesWithoutLoad } from '../record/lost-majority.ts';
 import {
   awaitConvergence,
-  checkCoreAvailability,
+  checkMajorityAvailability,
   convergenceBound,
-  coreNodes,
+  majorityNodes,
   lostNodes,
   timeoutFactorOf,
   whyNoRecovery,
-} from './core-phase.ts';
+} from './majority-phase.ts';
 import { FinalChecks } from './final-checks.ts';
 import { KnownHangs } from './known-hangs.ts';
 import { refuseLeftoverData } from './leftover-data.ts';
@@ -283,7 +283,7 @@ class Phases implements RunPhases {
   }
 
   #nodeReturned(node: NodeId): void {
-    if (this.#phase === 'core') this.#evidence.core = { state: 'unavailable', why: `something else started ${node} again` };
+    if (this.#phase === 'core') this.#evidence.majority = { state: 'unavailable', why: `something else started ${node} again` };
     this.#nemesis.returned(node);
   }
 
@@ -432,17 +432,20 @@ class Phases implements RunPhases {
     const { clock } = this.#options.cluster;
     let aloneSinceMs = 0;
     const isolate = (done: Done): void =>
-      this.#faults.beginCore((error) => {
+      this.#faults.beginMajorityPhase((error) => {
         aloneSinceMs = clock.now();
         done(error);
       });
-    this.#whenIdleAnd(isolate, () => this.#awaitHealth(() => this.#checkCore(core, clock.now() - aloneSinceMs)));
+    this.#whenIdleAnd(isolate, () => this.#awaitHealth(() => this.#checkMajority(core, clock.now() - aloneSinceMs)));
   }
 
-  #checkCore(core: CorePlan, aloneMs: Ms): void {
+  #checkMajority(core: CorePlan, aloneMs: Ms): void {
     const { plan, cluster, recorder } = this.#options;
-    // If a node is not ready yet, the core phase is skipped: the node is started again after every fault has ended, and only that start counts.
-    const isWhole = coreNodes(plan.system.nodes, core).every((node) => cluster.state(node) === 'up' || cluster.lost(node) !== undefined);
+    // If a node is not ready yet, the majority phase is skipped: the node is started again after every fault has ended, and only that start
+    // counts.
+    const isWhole = majorityNodes(plan.system.nodes, core).every(
+      (node) => cluster.state(node) === 'up' || cluster.lost(node) !== undefined,
+    );
     if (!isWhole || this.#faults.isStuck) return this.#heal();
     const elections = () => this.#watch.elections;
     const check = {
@@ -454,9 +457,9 @@ class Phases implements RunPhases {
       timeoutFactor: this.#timeoutFactor(),
       elections,
     };
-    checkCoreAvailability(check, (result) => {
+    checkMajorityAvailability(check, (result) => {
       if (this.#over) return;
-      this.#evidence.core ??= result;
+      this.#evidence.majority ??= result;
       this.#heal();
     });
   }
@@ -595,7 +598,7 @@ class Phases implements RunPhases {
     const faults = markedIfOutside(this.#nemesis.reports(), plan, system);
     remarks.push(...remarksOnFaults(faults, system, this.#lagsOutside));
     const liveness = this.#recovery.liveness(evidence);
-    const ofScenarios = this.#faults.verdict(faults, this.#coreResult(plan, liveness));
+    const ofScenarios = this.#faults.verdict(faults, this.#majorityResult(plan, liveness));
     this.#done({
       faults,
       liveness,
@@ -610,13 +613,13 @@ class Phases implements RunPhases {
   }
 
   /** A majority that was not asked because the load was cut short, or that is known not to serve, cannot meet its goal. */
-  #coreResult(plan: Plan, liveness: CheckerResult): LivenessEvidence['core'] {
+  #majorityResult(plan: Plan, liveness: CheckerResult): LivenessEvidence['majority'] {
     if (this.#loadEnd !== undefined) return { state: 'unavailable', why: 'the load ended early' };
-    if (this.#interrupted !== undefined && this.#evidence.core === undefined)
+    if (this.#interrupted !== undefined && this.#evidence.majority === undefined)
       return { state: 'unavailable', why: 'the run was interrupted' };
     const isKnown = (finding: Finding): boolean => knownReasonOf({ checker: 'liveness', finding }, plan) !== undefined;
-    const isCoreKnown = liveness.findings.some((finding) => finding.rule === 'core-stuck' && isKnown(finding));
-    return isCoreKnown ? { state: 'unavailable', why: 'its failure is known' } : this.#evidence.core;
+    const isFailureKnown = liveness.findings.some((finding) => finding.rule === 'core-stuck' && isKnown(finding));
+    return isFailureKnown ? { state: 'unavailable', why: 'its failure is known' } : this.#evidence.majority;
   }
 
   #serviceRecord(plan: Plan, faults: readonly FaultReport[]): ServiceRecord {

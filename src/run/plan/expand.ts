@@ -52,7 +52,7 @@ import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
 import { changesAllKeys } from '../clients/own-keys.ts';
 import { blindCheckersOf, requireAttachable } from './attached-system.ts';
-import { withCore, withDefaultCore } from './draw-core.ts';
+import { withMajorityPhase, withDefaultMajorityPhase } from './draw-majority.ts';
 import { faultsOf } from './faults.ts';
 import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
@@ -181,7 +181,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     limits: { ...defaultLimits, ...entry.limits },
   };
   const plan = withEarlyRestarts(fittedToScenarios(stated, entry, system, workload), entry);
-  return withCore(entry.phases.coreMs === undefined ? withDefaultCore(plan, system) : plan, system);
+  return withMajorityPhase(entry.phases.coreMs === undefined ? withDefaultMajorityPhase(plan, system) : plan, system);
 }
 
 /**

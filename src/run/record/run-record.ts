@@ -42,7 +42,7 @@ import { isQuery } from '../goals/application-goals.ts';
 import { judgeGoals } from '../goals/goal.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { runGoals } from '../goals/run-goals.ts';
-import { isUnavailable } from '../phases/core-phase.ts';
+import { isUnavailable } from '../phases/majority-phase.ts';
 import type { RunPhasesResult } from '../phases/phases-result.ts';
 import { isDurabilityAssumed } from '../plan/scenarios.ts';
 import { readOnlyOperations } from '../plan/systems.ts';

@@ -152,13 +152,13 @@ describe('a vacuous run', () => {
     expect(checkVacuity(directed, [fault('in-force')], covered(0, 1000)).verdict).toBe('valid');
   });
 
-  it('is not one for which only the stops of the core phase came', () => {
-    const withCore = { ...plan, core: { stops: [{ node: 'n3', how: 'dead' }], cuts: [] } } as const;
+  it('is not one for which only the stops of the majority phase came', () => {
+    const withMajorityPhase = { ...plan, core: { stops: [{ node: 'n3', how: 'dead' }], cuts: [] } } as const;
     const stop = (state: FaultReport['state']) => ({ ...fault(state, 'core-n3'), ofCore: true }) as const;
-    expect(checkVacuity(withCore, [stop('idle')], covered(0, 100)).verdict).toBe('valid');
-    expect(checkVacuity(withCore, [stop('missing')], covered(0, 100)).verdict).toBe('unknown');
+    expect(checkVacuity(withMajorityPhase, [stop('idle')], covered(0, 100)).verdict).toBe('valid');
+    expect(checkVacuity(withMajorityPhase, [stop('missing')], covered(0, 100)).verdict).toBe('unknown');
     // They are no coverage either: the load is over when they come.
-    const scheduled = { ...withCore, faults: [{ id: 'f1', kind: 'kill', target: 'n1', when: { atMs: 0 } }] } as const;
+    const scheduled = { ...withMajorityPhase, faults: [{ id: 'f1', kind: 'kill', target: 'n1', when: { atMs: 0 } }] } as const;
     expect(checkVacuity(scheduled, [fault('idle'), stop('in-force')], covered(50, 100)).verdict).toBe('unknown');
     expect(checkVacuity(scheduled, [fault('in-force'), stop('merged')], covered(50, 100)).verdict).toBe('valid');
   });
@@ -207,7 +207,7 @@ describe('a vacuous run', () => {
     expect([coverage.okChanges, coverage.sights]).toEqual(expected);
   });
 
-  it('does not count what succeeded in the core phase', () => {
+  it('does not count what succeeded in the majority phase', () => {
     const coverage = new LoadCounter(isRead);
     const base = { index: 0, time: 0 };
     coverage.history({ ...base, process: 'nemesis', type: 'info', f: 'phase', value: { name: 'core' } });

@@ -165,8 +165,8 @@ function nameOf(dir: string, plan: Plan): string {
 /**
  * Returns a script of what the clients of a recorded run did in its load phase: the same operations, by the same threads, each at the
  * time it was invoked. In the simulated world, under the same plan, the script gives the same history, so operations can then be removed
- * from it. Final reads and the probes of the core phase are not included, because these phases perform them again. Throws `badInput` for a
- * plan whose workload is not known.
+ * from it. Final reads and the probes of the majority phase are not included, because these phases perform them again. Throws `badInput`
+ * for a plan whose workload is not known.
  */
 export function scriptOf(history: readonly HistoryEvent[], plan: Plan, system?: ResolvedSystem): ScriptedOperation[] {
   const workload = workloadNamed(plan.workload.name, system);

@@ -26,7 +26,7 @@ it('takes away the leader if the seed has drawn no node', () => {
     system,
     plan: { core: { stops: [], cuts: [] } },
     leaders: ['n2'],
-    view: { coreOutcome: () => 'served' },
+    view: { majorityOutcome: () => 'served' },
   });
   run.attempt(id);
   expect(run.goal(id)?.evidence).toBe('without n2');

@@ -1,5 +1,5 @@
 /**
- * A system that promises to serve without some nodes must do so in the core phase. The seed has
+ * A system that promises to serve without some nodes must do so in the majority phase. The seed has
  * drawn nodes that stay away. A run that pursues its goals replaces them by one that matters more.
  */
 import type { CorePlan, FullScenario, FullScenarioView, NodeId } from '../../system/index.ts';
@@ -21,7 +21,7 @@ export const majorityServes: FullScenario<string> = {
 
   *run(_, { view, keepAway }) {
     const { core } = view.plan;
-    if (core !== undefined) yield* keepAway(mostTellingCore(core, view));
+    if (core !== undefined) yield* keepAway(mostTellingMajority(core, view));
   },
 
   goal(_, view) {
@@ -45,7 +45,7 @@ export const majorityServes: FullScenario<string> = {
 };
 
 /** A node without which no write has succeeded comes first, then the drawn ones, then the leader. */
-function mostTellingCore(drawn: CorePlan, view: FullScenarioView): CorePlan {
+function mostTellingMajority(drawn: CorePlan, view: FullScenarioView): CorePlan {
   const ways: string[] = [];
   if (view.allows('kill')) ways.push('dead');
   if (view.allows('partition')) ways.push('cut-off');
@@ -75,7 +75,7 @@ function withStopOf(leader: NodeId | undefined, core: CorePlan): CorePlan {
   return { ...core, stops: [{ ...first, node: leader }, ...others], cuts };
 }
 
-/** The drawn core already does without Byzantine nodes, and without those whose disks are damaged. */
+/** The drawn majority already does without Byzantine nodes, and without those whose disks are damaged. */
 function hasFixedNodes({ stops }: CorePlan, view: FullScenarioView): boolean {
   if (stops.some(({ how }) => how !== 'dead' && how !== 'cut-off')) return true;
   return view.steps().some(({ kind }) => view.describeKind(kind).damagesDisk);

@@ -51,7 +51,7 @@ describe('LiveRun', () => {
     live.close();
   });
 
-  it('shows a core phase only if the plan has one, and names the live checkers', () => {
+  it('shows a majority phase only if the plan has one, and names the live checkers', () => {
     const seen = (plan: object) => {
       const { live } = follow(JSON.stringify(plan));
       const view = viewOf(live.state);

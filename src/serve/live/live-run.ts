@@ -51,7 +51,7 @@ export class LiveRun {
   readonly #observationLines = new LineSplitter();
   readonly #traces = new Map<string, { readonly file: FollowedFile; readonly lines: TraceLines }>();
   readonly #timeLimitMs: number | undefined;
-  readonly #hasCore: boolean;
+  readonly #hasMajorityPhase: boolean;
   readonly #watcher: Watcher | undefined;
   #ended: LiveState['ended'];
 
@@ -62,14 +62,18 @@ export class LiveRun {
     this.#observations = new FollowedFile(root, run.dir, runFiles.observations);
     const { value } = readJson(join(run.dir, runFiles.plan));
     this.#timeLimitMs = timeLimitOf(value);
-    this.#hasCore = hasCore(value);
+    this.#hasMajorityPhase = hasMajorityPhase(value);
     this.#watcher =
       value === undefined ? undefined : watch(JSON.stringify(value), (checker, finding) => this.#tally.found(checker, finding));
   }
 
   get state(): LiveState {
     const liveCheckers = this.#watcher?.checkers ?? [];
-    const state = { ...this.#tally.state(Date.now(), this.#timeLimitMs, this.#watcher?.epochName), hasCore: this.#hasCore, liveCheckers };
+    const state = {
+      ...this.#tally.state(Date.now(), this.#timeLimitMs, this.#watcher?.epochName),
+      hasMajorityPhase: this.#hasMajorityPhase,
+      liveCheckers,
+    };
     return this.#ended === undefined ? state : { ...state, faults: [], ended: this.#ended };
   }
 
@@ -147,8 +151,8 @@ function timeLimitOf(plan: Json | undefined): Plan['phases']['safetyMs'] | undef
   return typeof timeLimitMs === 'number' && timeLimitMs > 0 ? timeLimitMs : undefined;
 }
 
-/** Decides this as the run itself does: a core phase with a length of zero does not exist. */
-function hasCore(plan: Json | undefined): boolean {
+/** Decides this as the run itself does: a majority phase with a length of zero does not exist. */
+function hasMajorityPhase(plan: Json | undefined): boolean {
   if (!isJsonObject(plan) || !isJsonObject(plan['core'])) return false;
   return isJsonObject(plan['phases']) && plan['phases']['coreMs'] !== 0;
 }

@@ -1,8 +1,8 @@
 /** The state of a run in progress. Every text in it is short, and has no control characters. */
 export interface LiveState {
   readonly phase: string;
-  /** Whether its plan has a core phase. */
-  readonly hasCore: boolean;
+  /** Whether its plan has a majority phase. */
+  readonly hasMajorityPhase: boolean;
   /** Checkers that report findings while the run is in progress. */
   readonly liveCheckers: readonly string[];
   readonly elapsedMs: number;

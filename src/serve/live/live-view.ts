@@ -3,14 +3,14 @@ import { brief, describeTarget, formatCount, formatDuration, plural, readable } 
 import { type ShownFinding, shownFinding } from '../runs/read-run.ts';
 import { LIVE_FAULTS_MAX, LIVE_FINDINGS_MAX, type LiveState, type LiveView, RATE_SECONDS } from './live-state.ts';
 
-/** The phases of a run, in order. Only some runs have a core phase. */
+/** The phases of a run, in order. Only some runs have a majority phase. */
 const phases = ['set-up', 'safety', 'core', 'heal', 'convergence', 'final-reads', 'stop'] as const;
 
 export function viewOf(state: LiveState): LiveView {
   const { ops, ended, unreadableCount } = state;
   return {
     phase: state.phase,
-    phases: phases.filter((phase) => phase !== 'core' || state.hasCore),
+    phases: phases.filter((phase) => phase !== 'core' || state.hasMajorityPhase),
     progress: progressOf(state),
     texts: {
       elapsed: `${ended === undefined ? 'runs' : 'ran'} for ${formatDuration(state.elapsedMs)}`,

@@ -83,8 +83,8 @@ describe('a user’s suite', () => {
     expect(plan.system.nodes).toHaveLength(4);
     expect(plan).toMatchObject({ load: { concurrency: 7, ratePerSecond: 50 }, workload: { keyCount: 2 }, phases: { safetyMs: 3000 } });
     expect([...new Set(plan.faults.map(({ kind }) => kind))]).toEqual(['kill']);
-    const ofCore = (plan.core?.stops.length ?? 0) + (plan.core?.cuts.length ?? 0);
-    const counts = `${plan.faults.length + ofCore} fault${plan.faults.length + ofCore === 1 ? '' : 's'}`;
+    const ofMajorityPhase = (plan.core?.stops.length ?? 0) + (plan.core?.cuts.length ?? 0);
+    const counts = `${plan.faults.length + ofMajorityPhase} fault${plan.faults.length + ofMajorityPhase === 1 ? '' : 's'}`;
     expect(stderr).toContain(`mine: 4 raft nodes, workload kv, ${counts}, simulated, seed 3, strategy swarm\n`);
   });
 });

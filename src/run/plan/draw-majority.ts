@@ -1,4 +1,4 @@
-/** Whether a plan has a core phase, in which a majority must serve, and for how long. */
+/** Whether a plan has a majority phase, in which a majority must serve, and for how long. */
 import {
   declaresWhoServes,
   type Ms,
@@ -9,29 +9,31 @@ import {
   type Timing,
   timingOf,
 } from '../../core/index.ts';
-import { drawCore, spareNodes } from '../../nemesis/index.ts';
+import { drawMajority, spareNodes } from '../../nemesis/index.ts';
 import { majorityServes } from '../../scenarios/index.ts';
 
 /**
  * The time within which a majority of real processes must serve. Less than in a simulation, where waiting costs nothing: it is a violation
  * only after three times this long.
  */
-export function localCoreMs({ failoverMs }: Timing): Ms {
+export function localMajorityPhaseMs({ failoverMs }: Timing): Ms {
   return 2000 + 4 * failoverMs[1];
 }
 
-/** A run that pursues its goals has a core phase if its system promises to serve without some nodes, and its faults can take them away. */
-export function withDefaultCore(plan: Plan, system: ResolvedSystem): Plan {
+/**
+ * A run that pursues its goals has a majority phase if its system promises to serve without some nodes, and its faults can take them away.
+ */
+export function withDefaultMajorityPhase(plan: Plan, system: ResolvedSystem): Plan {
   const canTakeAway = possibleFaults(plan).some(({ kind }) => kind === 'kill' || kind === 'partition');
   if (!pursuesGoals(plan) || !canTakeAway || !declaresWhoServes(system) || spareNodes(plan, system).length === 0) return plan;
-  return { ...plan, phases: { ...plan.phases, coreMs: localCoreMs(timingOf(system, plan.system.config)) } };
+  return { ...plan, phases: { ...plan.phases, coreMs: localMajorityPhaseMs(timingOf(system, plan.system.config)) } };
 }
 
-/** Draws the core phase of a plan. A suite can switch it off; `coreMs` is 0 then. */
-export function withCore({ core: _, ...plan }: Plan, system: ResolvedSystem): Plan {
-  // The core is probed with a read, and a query that fails is never a violation.
+/** Draws the majority phase of a plan. A suite can switch it off; `coreMs` is 0 then. */
+export function withMajorityPhase({ core: _, ...plan }: Plan, system: ResolvedSystem): Plan {
+  // The majority is probed with a read, and a query that fails is never a violation.
   if (plan.workload.invariants !== undefined || isOfAnotherScenario(plan)) return { ...plan, phases: { ...plan.phases, coreMs: 0 } };
-  return plan.phases.coreMs === 0 ? plan : { ...plan, core: drawCore(plan.seed, plan.system, plan.faults, system) };
+  return plan.phases.coreMs === 0 ? plan : { ...plan, core: drawMajority(plan.seed, plan.system, plan.faults, system) };
 }
 
 /** The majority phase is a scenario, so a run of any other one has none. */

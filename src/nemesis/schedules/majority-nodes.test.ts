@@ -2,19 +2,19 @@ import { expect, it } from 'vitest';
 import { raft } from '../../../nodes/raft/system.ts';
 import type { CorePlan, FaultStep, ResolvedSystem } from '../../core/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
-import { drawCore } from './core-nodes.ts';
+import { drawMajority } from './majority-nodes.ts';
 import { fiveNodes, seeds } from './test-requests.ts';
 
 function draw(system: ResolvedSystem, faults: readonly FaultStep[] = []): CorePlan[] {
   const cluster = { nodes: fiveNodes, config: system.config };
-  return seeds.map((seed) => drawCore(seed, cluster, faults, system));
+  return seeds.map((seed) => drawMajority(seed, cluster, faults, system));
 }
 
 it('leaves out at most a minority, and cuts links only between the others', () => {
-  const cores = draw(resolved(raft));
-  expect(new Set(cores.map(({ stops }) => stops.length))).toEqual(new Set([0, 1, 2]));
-  expect(cores.some(({ cuts }) => cuts.length > 0)).toBe(true);
-  for (const { stops, cuts } of cores) {
+  const majorities = draw(resolved(raft));
+  expect(new Set(majorities.map(({ stops }) => stops.length))).toEqual(new Set([0, 1, 2]));
+  expect(majorities.some(({ cuts }) => cuts.length > 0)).toBe(true);
+  for (const { stops, cuts } of majorities) {
     const ends = cuts.flatMap(({ from, to }) => [from, to]);
     for (const { node } of stops) expect(ends).not.toContain(node);
   }

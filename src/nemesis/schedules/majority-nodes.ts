@@ -1,5 +1,5 @@
 /**
- * Which nodes the core phase of a drawn plan does without, and which links between the others are
+ * Which nodes the majority phase of a drawn plan does without, and which links between the others are
  * cut.
  */
 import {
@@ -22,18 +22,18 @@ import {
 } from '../../core/index.ts';
 
 /**
- * One plan in four leaves no node out of the core. Half of the plans cut links in the core, if the
- * core can spare any.
+ * One plan in four leaves no node out of the majority. Half of the plans cut links in the majority, if the
+ * majority can spare any.
  */
 const nobodyShare = [true, false, false, false];
 const cutsShare = [true, false];
 
 /**
- * Draws which nodes are left out of the core, and which links inside it are cut one way. Nodes with
- * damaged disks are left out first: otherwise the core could lose its majority to them, and no
+ * Draws which nodes are left out of the majority, and which links inside it are cut one way. Nodes with
+ * damaged disks are left out first: otherwise too few intact nodes could remain, and no
  * protocol could serve.
  */
-export function drawCore(
+export function drawMajority(
   seed: number,
   { nodes, config }: Pick<SystemPlan, 'nodes' | 'config'>,
   faults: readonly FaultStep[],
@@ -44,12 +44,12 @@ export function drawCore(
   const damaged = damagedBy(faults);
   const drawn = drawStops(seed, nodes, damaged).map((stop) => (canBeCut ? stop : { ...stop, how: 'dead' }));
   const stops = withLiars(drawn, { seed, faults, damaged, system });
-  const coreWithout = (away: readonly CoreStop[]) => nodes.filter((node) => away.every((stop) => stop.node !== node));
+  const nodesWithout = (away: readonly CoreStop[]) => nodes.filter((node) => away.every((stop) => stop.node !== node));
   const serves = (up: readonly NodeId[], cut: readonly Link[]) => whoServes({ nodes, up, cuts: cut }).length > 0;
-  while (stops.length > 0 && !serves(coreWithout(stops), [])) stops.pop();
-  const core = coreWithout(stops);
-  const cuts = canBeCut && drawItem(cutsShare, seed, 'core', 'cuts') ? drawCuts(seed, nodes.length, core) : [];
-  return { stops, cuts: serves(core, cuts) ? cuts : [] };
+  while (stops.length > 0 && !serves(nodesWithout(stops), [])) stops.pop();
+  const members = nodesWithout(stops);
+  const cuts = canBeCut && drawItem(cutsShare, seed, 'core', 'cuts') ? drawCuts(seed, nodes.length, members) : [];
+  return { stops, cuts: serves(members, cuts) ? cuts : [] };
 }
 
 /** In two plans of three the nodes that have lied go on lying, each in one way. */
@@ -75,7 +75,7 @@ function withLiars(stops: readonly CoreStop[], { seed, faults, damaged, system }
 }
 
 /**
- * The nodes that the core phase does without, first those with damaged disks; never more than a
+ * The nodes that the majority phase does without, first those with damaged disks; never more than a
  * minority.
  */
 export function drawStops(seed: number, nodes: readonly NodeId[], damaged: readonly NodeId[]): CoreStop[] {
@@ -95,16 +95,16 @@ export function drawStops(seed: number, nodes: readonly NodeId[], damaged: reado
  * two-way links to less than a majority, itself included: it may fall behind, and no check waits
  * for it.
  */
-function drawCuts(seed: number, nodeCount: number, core: readonly NodeId[]): Link[] {
+function drawCuts(seed: number, nodeCount: number, members: readonly NodeId[]): Link[] {
   const majority = majorityOf(nodeCount);
-  const order = drawOrder(core, seed, 'core', 'clique');
+  const order = drawOrder(members, seed, 'core', 'clique');
   const outside = order.slice(majority);
   const affected = outside.slice(0, drawInteger(0, outside.length, seed, 'core', 'struck'));
   const cuts: Link[] = [];
   const isCut = (a: NodeId, b: NodeId): boolean => cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a));
   for (const node of affected) {
     const out = drawItem([true, false], seed, 'core', 'direction', node);
-    const others = drawOrder(core, seed, 'core', 'cut', node).filter((other) => other !== node);
+    const others = drawOrder(members, seed, 'core', 'cut', node).filter((other) => other !== node);
     let twoWay = 1 + others.filter((other) => !isCut(node, other)).length;
     for (const other of others) {
       if (twoWay < majority) break;

@@ -11,20 +11,20 @@ const core: CorePlan = {
   cuts: [{ from: 'n1', to: 'n2' }],
 };
 
-function playCore(faults: readonly FaultStep[], plan: CorePlan = core): ReturnType<typeof play> {
+function playMajorityPhase(faults: readonly FaultStep[], plan: CorePlan = core): ReturnType<typeof play> {
   return play(faults, () => {}, 42, { core: plan });
 }
 
-describe('the core phase', () => {
+describe('the majority phase', () => {
   it("ends every fault, begins the plan's stops, and starts the other nodes", () => {
-    const { world, report, records, beginCore, nemesis, failures } = playCore([
+    const { world, report, records, beginMajorityPhase, nemesis, failures } = playMajorityPhase([
       { id: 'f1', kind: 'kill', target: ['n1', 'n5'], when: { atMs: 100 } },
       { id: 'f2', kind: 'partition', shape: 'isolate', target: ['n3'], when: { atMs: 200 } },
       { id: 'f3', kind: 'pause', target: ['n2'], when: { atMs: 300 } },
       { id: 'f4', kind: 'kill', target: ['n2'], when: { event: 'lead' } },
     ]);
     world.runUntil(1000);
-    expect(beginCore()).toBeUndefined();
+    expect(beginMajorityPhase()).toBeUndefined();
     expect(nodes.map((node) => world.cluster.state(node))).toEqual(['up', 'up', 'up', 'down', 'up']);
     expect(world.send('n3', 'n1')).toBe(true);
     expect([world.send('n5', 'n1'), world.send('n3', 'n5'), world.send('n1', 'n2'), world.send('n2', 'n1')]).toEqual([
@@ -55,19 +55,27 @@ describe('the core phase', () => {
       upAt[path] = up;
       done(undefined, null);
     };
-    const { world, nemesis, report, beginCore } = play([kill, removal], (made) => Object.assign(made.cluster, { ask }), 42, { core }, own);
+    const { world, nemesis, report, beginMajorityPhase } = play(
+      [kill, removal],
+      (made) => Object.assign(made.cluster, { ask }),
+      42,
+      { core },
+      own,
+    );
     lead(world, nemesis, 'n2', 1);
     world.runUntil(1000);
-    expect(beginCore()).toBeUndefined();
+    expect(beginMajorityPhase()).toBeUndefined();
     expect(upAt).toEqual({ '/members': 5, '/remove': 5, '/add': 5 });
     expect([report('f2').state, world.cluster.state('n4')]).toEqual(['in-force', 'down']);
   });
 
   it('reports its stops after the steps of the schedule, each active and with its effect', () => {
-    const { world, report, nemesis, beginCore, heal } = playCore([{ id: 'f1', kind: 'kill', target: ['n1'], when: { atMs: 100 } }]);
+    const { world, report, nemesis, beginMajorityPhase, heal } = playMajorityPhase([
+      { id: 'f1', kind: 'kill', target: ['n1'], when: { atMs: 100 } },
+    ]);
     world.runUntil(1000);
     expect(nemesis.reports().map(({ id }) => id)).toEqual(['f1']);
-    beginCore();
+    beginMajorityPhase();
     world.send('n5', 'n1');
     expect(nemesis.reports().map(({ id, kind, target, state }) => ({ id, kind, target, state }))).toEqual([
       { id: 'f1', kind: 'kill', target: ['n1'], state: 'in-force' },
@@ -83,17 +91,19 @@ describe('the core phase', () => {
   });
 
   it('does not start a node in between that a fault held down and that stays dead', () => {
-    const { world, report, beginCore } = playCore([{ id: 'f1', kind: 'power-cut', target: ['n4', 'n5'], when: { atMs: 100 } }]);
+    const { world, report, beginMajorityPhase } = playMajorityPhase([
+      { id: 'f1', kind: 'power-cut', target: ['n4', 'n5'], when: { atMs: 100 } },
+    ]);
     world.runUntil(1000);
-    beginCore();
+    beginMajorityPhase();
     expect(world.calls.filter((call) => call.startsWith('start'))).toEqual(['start n5 @1000']);
     expect(report('core-n4').state).toBe('merged');
     expect(report('f1').endedAtMs).toBe(1050);
   });
 
   it('ends the stops in the heal phase and starts all nodes', () => {
-    const { world, records, beginCore, heal, nemesis } = playCore([]);
-    beginCore();
+    const { world, records, beginMajorityPhase, heal, nemesis } = playMajorityPhase([]);
+    beginMajorityPhase();
     expect(heal()).toBeUndefined();
     expect(nodes.map((node) => world.cluster.state(node))).toEqual(['up', 'up', 'up', 'up', 'up']);
     expect([world.send('n5', 'n1'), world.send('n1', 'n2')]).toEqual([true, true]);
@@ -108,23 +118,23 @@ describe('the core phase', () => {
     ]);
   });
 
-  it('does not wait for lost nodes, in the core and outside of it', () => {
-    const { world, report, beginCore, heal, failures } = playCore([
+  it('does not wait for lost nodes, in the majority and outside of it', () => {
+    const { world, report, beginMajorityPhase, heal, failures } = playMajorityPhase([
       { id: 'f1', kind: 'disk-loss', target: ['n2', 'n4', 'n5'], when: { atMs: 100 } },
     ]);
     world.runUntil(1000);
-    expect(beginCore()).toBeUndefined();
+    expect(beginMajorityPhase()).toBeUndefined();
     expect(nodes.map((node) => world.cluster.state(node))).toEqual(['up', 'down', 'up', 'down', 'down']);
     expect([report('core-n4').state, report('core-n5').state]).toEqual(['merged', 'in-force']);
     expect(heal()).toBeUndefined();
     expect(failures).toEqual([]);
   });
 
-  it('starts a node that had ended by itself, but not one that ends during the core phase', () => {
-    const { world, beginCore, nemesis, heal } = playCore([]);
+  it('starts a node that had ended by itself, but not one that ends during the majority phase', () => {
+    const { world, beginMajorityPhase, nemesis, heal } = playMajorityPhase([]);
     world.die('n1');
     nemesis.died('n1');
-    beginCore();
+    beginMajorityPhase();
     expect(world.cluster.state('n1')).toBe('up');
     world.die('n1');
     nemesis.died('n1');
@@ -134,18 +144,18 @@ describe('the core phase', () => {
     expect(world.cluster.state('n1')).toBe('up');
   });
 
-  it('names the node of the core that could not be started', () => {
-    const { world, beginCore, failures } = playCore([{ id: 'f1', kind: 'kill', target: ['n1'], when: { atMs: 100 } }]);
+  it('names the node of the majority that could not be started', () => {
+    const { world, beginMajorityPhase, failures } = playMajorityPhase([{ id: 'f1', kind: 'kill', target: ['n1'], when: { atMs: 100 } }]);
     world.refuse('start', 'n1', new Error('no such file'));
     world.runUntil(1000);
-    expect(beginCore()?.message).toMatch(/n1 is down/);
+    expect(beginMajorityPhase()?.message).toMatch(/n1 is down/);
     expect(failures).toEqual(['no such file']);
   });
 
   it('does not require a new leader as the proof of a stop', () => {
-    const { world, report, nemesis, beginCore } = playCore([], { stops: [{ node: 'n1', how: 'dead' }], cuts: [] });
+    const { world, report, nemesis, beginMajorityPhase } = playMajorityPhase([], { stops: [{ node: 'n1', how: 'dead' }], cuts: [] });
     lead(world, nemesis, 'n1', 1);
-    beginCore();
+    beginMajorityPhase();
     world.runUntil(60_000);
     nemesis.endAll(() => {});
     world.runUntil(70_000);
@@ -160,7 +170,7 @@ describe('the core phase', () => {
         void act({ signal: new AbortController().signal } as RunningCluster);
         clock.timer(3000, () => done(undefined, null));
       };
-    const { world, beginCore, report } = play(
+    const { world, beginMajorityPhase, report } = play(
       [{ id: 'f1', kind: 'failover', target: ['n1'], when: { atMs: 100 } } as unknown as FaultStep],
       ({ cluster }) => Object.assign(cluster, { control: control(cluster) }),
       42,
@@ -168,21 +178,23 @@ describe('the core phase', () => {
       { failover },
     );
     world.runUntil(1000);
-    expect(beginCore()).toBeUndefined();
+    expect(beginMajorityPhase()).toBeUndefined();
     expect(world.calls).toEqual(['kill n1 @100', 'start n1 @3100', 'kill n4 @3150']);
     expect(report('f1').state).toBe('in-force');
   });
 
-  it('heals all nodes if the plan has no core phase', () => {
-    const { world, beginCore, heal, records } = play([{ id: 'f1', kind: 'kill', target: ['n1'], when: { atMs: 100 } }]);
+  it('heals all nodes if the plan has no majority phase', () => {
+    const { world, beginMajorityPhase, heal, records } = play([{ id: 'f1', kind: 'kill', target: ['n1'], when: { atMs: 100 } }]);
     world.runUntil(1000);
-    expect(beginCore()).toBeUndefined();
+    expect(beginMajorityPhase()).toBeUndefined();
     expect(heal()).toBeUndefined();
     expect(records.map(({ f, id }) => `${f} ${id}`)).toEqual(['fault-begin f1', 'fault-end f1']);
   });
 
   it('refuses a stop of an unknown node, and a fault with the id of a stop', () => {
-    expect(() => playCore([], { stops: [{ node: 'n9', how: 'dead' }], cuts: [] })).toThrow(/got "n9"/);
-    expect(() => playCore([{ id: 'core-n4', kind: 'kill', target: ['n1'], when: { atMs: 0 } }])).toThrow(/"core-n4" is used twice/);
+    expect(() => playMajorityPhase([], { stops: [{ node: 'n9', how: 'dead' }], cuts: [] })).toThrow(/got "n9"/);
+    expect(() => playMajorityPhase([{ id: 'core-n4', kind: 'kill', target: ['n1'], when: { atMs: 0 } }])).toThrow(
+      /"core-n4" is used twice/,
+    );
   });
 });

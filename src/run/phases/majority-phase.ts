@@ -1,7 +1,7 @@
 /**
- * The core phase checks availability twice. A core that serves as soon as it is isolated has shown little, since its leader may have been
- * in it before. So the core is held for the length of several failovers, while what the missing nodes left behind takes effect, and must
- * then serve again. Until it has kept one leader for that long, it is held for longer.
+ * The majority phase checks availability twice. A majority that serves as soon as it is isolated has shown little, since its leader may
+ * have been in it before. So the majority is held for the length of several failovers, while what the missing nodes left behind takes
+ * effect, and must then serve again. Until it has kept one leader for that long, it is held for longer.
  */
 import type { Cluster } from '../../cluster/index.ts';
 import {
@@ -31,22 +31,22 @@ import type { ClientThread } from '../clients/client-thread.ts';
 import { Backlog } from './backlog.ts';
 import { askNodes, awaitHealth, divergedServices, type StatusResponses } from './statuses.ts';
 
-/** The core is held for this many times the longest failover. */
+/** The majority is held for this many times the longest failover. */
 const HELD_FAILOVERS = 3;
 
-export type CoreResult =
-  /** `afterMs`: time until the core first served. `againMs`: time until it served again, after it was held. */
+export type MajorityResult =
+  /** `afterMs`: time until the majority first served. `againMs`: time until it served again, after it was held. */
   | { readonly state: 'served'; readonly afterMs: Ms; readonly againMs: Ms }
-  /** The core served, but only within the extended bound (`timeoutFactor`). */
+  /** The majority served, but only within the extended bound (`timeoutFactor`). */
   | { readonly state: 'slow'; readonly afterMs: Ms; readonly againMs: Ms }
-  /** `heldMs`: the core had served and was held for this long. Absent: it never served. */
+  /** `heldMs`: the majority had served and was held for this long. Absent: it never served. */
   | (Extract<Service, { state: 'stuck' }> & { readonly heldMs?: Ms })
-  /** The core served, but replaced its leader again and again, so that it never served for long. */
+  /** The majority served, but replaced its leader again and again, so that it never served for long. */
   | { readonly state: 'restless'; readonly waitedMs: Ms; readonly elections: number }
   | { readonly state: 'unavailable'; readonly why: string };
 
-/** Checks that the core serves, holds it, and checks again; each time within the bound. */
-export function checkCoreAvailability(options: CoreOptions, done: (result: CoreResult) => void): void {
+/** Checks that the majority serves, holds it, and checks again; each time within the bound. */
+export function checkMajorityAvailability(options: MajorityOptions, done: (result: MajorityResult) => void): void {
   const { plan, system } = options;
   const { clock } = options.cluster;
   probeAvailability(options, 0, (first) => {
@@ -67,12 +67,12 @@ export function checkCoreAvailability(options: CoreOptions, done: (result: CoreR
 
 /** Waits until no leader was elected for `heldMs`, at most for the bound. */
 function hold(
-  { plan, cluster: { clock }, timeoutFactor, elections, aloneMs }: CoreOptions,
+  { plan, cluster: { clock }, timeoutFactor, elections, aloneMs }: MajorityOptions,
   heldMs: Ms,
-  done: (restless?: CoreResult) => void,
+  done: (restless?: MajorityResult) => void,
 ): void {
   const startedAt = clock.now();
-  const deadline = new Deadline(clock, coreBound(plan, timeoutFactor));
+  const deadline = new Deadline(clock, majorityBound(plan, timeoutFactor));
   const before = elections().count;
   const { virtualTime } = worldNamed(plan.world);
   // A whole new wait finds more leaders that keep changing, and costs nothing in virtual time.
@@ -93,16 +93,16 @@ function hold(
   wait(leftMs());
 }
 
-function coreBound({ phases }: Plan, factor: number): Bound {
+function majorityBound({ phases }: Plan, factor: number): Bound {
   return { setting: 'core', ms: phases.coreMs, factor };
 }
 
-/** How long a core that served is held before it is checked again. */
+/** How long a majority that served is held before it is checked again. */
 export function holdMs(plan: Plan, system: ResolvedSystem): Ms {
   return HELD_FAILOVERS * timingOf(system, plan.system.config).failoverMs[1];
 }
 
-interface CoreOptions {
+interface MajorityOptions {
   readonly plan: Plan;
   readonly core: CorePlan;
   readonly cluster: Cluster;
@@ -110,18 +110,18 @@ interface CoreOptions {
   readonly workload: Workload;
   /** All of them idle. */
   readonly threads: readonly ClientThread[];
-  /** How long the core has been alone while the last operations of the load ended. In real time, this counts as held. */
+  /** How long the majority has been alone while the last operations of the load ended. In real time, this counts as held. */
   readonly aloneMs: Ms;
   /** The key that probes use; undefined if no operation had a key. */
   readonly key: string | undefined;
-  /** The core fails if it does not serve within this many times the bound, `plan.phases.coreMs`. */
+  /** The majority fails if it does not serve within this many times the bound, `plan.phases.coreMs`. */
   readonly timeoutFactor: number;
   /** Number of leaders elected so far, as far as the system reports them, and when the last one was seen. */
   elections(): { readonly count: number; readonly lastAtMs: Ms };
 }
 
-/** `agreement`: the nodes of the core hold the same data. `write`: a write is answered ok. `read`: a read is answered ok. */
-type CoreStage = 'agreement' | 'write' | 'read';
+/** `agreement`: the nodes of the majority hold the same data. `write`: a write is answered ok. `read`: a read is answered ok. */
+type MajorityStage = 'agreement' | 'write' | 'read';
 
 type Service =
   /** `probeCount`: probes of this check and of earlier ones. */
@@ -129,7 +129,7 @@ type Service =
   | {
       readonly state: 'stuck';
       readonly waitedMs: Ms;
-      readonly waitedFor: CoreStage;
+      readonly waitedFor: MajorityStage;
       /** How the last operation of that stage ended. */
       readonly trouble?: string;
       /** Status of the nodes that are not lost. */
@@ -138,30 +138,30 @@ type Service =
   | { readonly state: 'unavailable'; readonly why: string };
 
 /**
- * Checks that the core serves: it must elect, commit and answer within the bound. If links inside the core are cut, this is required of
- * some node with two-way links to a majority, and of the nodes at the other end of these links; the others may stay behind. Probes are
+ * Checks that the majority serves: it must elect, commit and answer within the bound. If links between its nodes are cut, this is required
+ * of some node with two-way links to a majority, and of the nodes at the other end of these links; the others may stay behind. Probes are
  * ordinary operations and appear in the history. They are numbered from `probesFrom`, so no two write the same value. With `stuck`, `done`
  * may be called while a thread is still busy.
  */
-function probeAvailability(options: CoreOptions, probesFrom: number, done: (service: Service) => void): void {
+function probeAvailability(options: MajorityOptions, probesFrom: number, done: (service: Service) => void): void {
   const { plan, core, cluster, system, workload, threads } = options;
   const { clock } = cluster;
   const { nodes } = plan.system;
-  const members = coreNodes(nodes, core);
+  const members = majorityNodes(nodes, core);
   const whoServes = whoServesWith(system, plan.system.config);
-  let stage: CoreStage = 'agreement';
-  let trouble: { readonly stage: CoreStage; readonly description: string } | undefined;
+  let stage: MajorityStage = 'agreement';
+  let trouble: { readonly stage: MajorityStage; readonly description: string } | undefined;
   let hasRead = false;
   let written: { readonly key: string | undefined } | undefined;
   let attempt = probesFrom;
   let over = false;
   const backlog = new Backlog(system);
-  const deadline = new Deadline(clock, coreBound(plan, options.timeoutFactor)).onExpiry(missed);
+  const deadline = new Deadline(clock, majorityBound(plan, options.timeoutFactor)).onExpiry(missed);
   poll();
 
   function poll(): void {
     if (over) return;
-    const why = whyNoCore({ nodes, lost: lostNodes(cluster, members) }, core, whoServes);
+    const why = whyNoMajority({ nodes, lost: lostNodes(cluster, members) }, core, whoServes);
     if (why !== undefined) return finish({ state: 'unavailable', why });
     const fit = fitMembers();
     askNodes(cluster, system, fit, (bodies) => {
@@ -179,8 +179,8 @@ function probeAvailability(options: CoreOptions, probesFrom: number, done: (serv
   }
 
   /**
-   * Performs the next operation: first a read, then a write, then a read of what was written. The first read shows whether the core serves
-   * reads before a client writes. Each attempt is made by a client of another node.
+   * Performs the next operation: first a read, then a write, then a read of what was written. The first read shows whether the majority
+   * serves reads before a client writes. Each attempt is made by a client of another node.
    */
   function probe(group: readonly NodeId[]): void {
     const node = group[attempt % group.length] ?? '';
@@ -241,7 +241,7 @@ function probeAvailability(options: CoreOptions, probesFrom: number, done: (serv
     over = true;
     // The last status may be old, so the finding reports the current one.
     askNodes(cluster, system, fitMembers(), (bodies) => {
-      const why = whyNoCore({ nodes, lost: lostNodes(cluster, members) }, core, whoServes);
+      const why = whyNoMajority({ nodes, lost: lostNodes(cluster, members) }, core, whoServes);
       if (why !== undefined) return done({ state: 'unavailable', why });
       const lastTrouble = trouble?.stage === stage ? trouble.description : undefined;
       done({ state: 'stuck', waitedMs: deadline.limitMs, waitedFor: stage, ...defined({ trouble: lastTrouble }), bodies });
@@ -280,9 +280,9 @@ export function whyNoRecovery({ nodes, lost }: Losses, whoServes: WhoServes = ma
   return `${UNAVAILABLE}: ${describeLost(nodes, lost)}; the ${fit.length} left ${left}`;
 }
 
-/** Returns why the core cannot serve in theory. Only its nodes that can run, and the links between them that are not cut, count. */
-export function whyNoCore({ nodes, lost }: Losses, core: CorePlan, whoServes: WhoServes = majority): string | undefined {
-  const members = coreNodes(nodes, core);
+/** Returns why the majority cannot serve in theory. Only its nodes that can run, and the links between them that are not cut, count. */
+export function whyNoMajority({ nodes, lost }: Losses, core: CorePlan, whoServes: WhoServes = majority): string | undefined {
+  const members = majorityNodes(nodes, core);
   const fit = members.filter((node) => !lost.has(node));
   if (whoServes({ nodes, up: fit, cuts: core.cuts }).length > 0) return undefined;
   const gone = describeLost(members, lost);
@@ -291,8 +291,8 @@ export function whyNoCore({ nodes, lost }: Losses, core: CorePlan, whoServes: Wh
   return `${UNAVAILABLE} in the majority phase: ${gone === '' ? 'no node is lost' : gone}; what is left of the majority (${fit.join(', ') || 'nothing'}) ${left}`;
 }
 
-/** All nodes except those that the plan stops for the core phase. */
-export function coreNodes(nodes: readonly NodeId[], core: CorePlan): NodeId[] {
+/** All nodes except those that the plan stops for the majority phase. */
+export function majorityNodes(nodes: readonly NodeId[], core: CorePlan): NodeId[] {
   return nodes.filter((node) => !core.stops.some((stop) => stop.node === node));
 }
 
