@@ -27,7 +27,7 @@ import type { DecisionLog, Nemesis } from '../../nemesis/index.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import type { Activity } from '../goals/activity.ts';
 import { durabilityOf } from '../plan/scenarios.ts';
-import type { KnownFailure } from '../record/lost-majority.ts';
+import type { KnownFailure } from '../record/unable-to-serve.ts';
 import { type LivenessEvidence, livenessOf } from './liveness.ts';
 import { ATTEMPTS, type Probed, recoveryFindings } from './recovery.ts';
 import { type Stall, StalledWrites } from './stalled-writes.ts';

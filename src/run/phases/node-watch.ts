@@ -30,7 +30,7 @@ import type { Nemesis } from '../../nemesis/index.ts';
 import { type Crash, checkCrashes } from '../checks/crash-check.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
-import type { KnownFailure } from '../record/lost-majority.ts';
+import type { KnownFailure } from '../record/unable-to-serve.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
 import type { Outage, Outages } from './outages.ts';
 import { answersIn, askNodes, describeException, type StatusResponses } from './statuses.ts';

@@ -42,7 +42,7 @@ import type { LoadCounts } from '../goals/load-counts.ts';
 import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { hadEffect, type ServiceRecord } from '../record/figures.ts';
-import { timesUnableToServe, timesWithoutLoad } from '../record/lost-majority.ts';
+import { timesUnableToServe, timesWithoutLoad } from '../record/unable-to-serve.ts';
 import {
   awaitConvergence,
   checkMajorityAvailability,
