@@ -26,8 +26,8 @@ import type { NodeEffect, NodeEffects } from './targets.ts';
 import { readReference, resolveReference, type TargetContext } from './targets.ts';
 
 /**
- * One active fault, of any kind. Each callback is called once; those of link faults are called immediately, unless hosts must confirm their
- * rules.
+ * One active fault, of any kind. Each callback is called once; those of link faults are called immediately, unless hosts must confirm
+ * their rules.
  */
 export interface ActiveFault {
   /** Calls `done` when the fault is active, or is known to have failed. */

@@ -25,8 +25,8 @@ export { ScenarioRunner } from './runner.ts';
 export type { ScenarioChecks } from './scenario-call.ts';
 export { spareNodes } from './scenario-view.ts';
 export {
-  drawMajority,
   drawFromTable,
+  drawMajority,
   isAddedTask,
   type KeptFaults,
   latestStartOf,

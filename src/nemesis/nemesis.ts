@@ -2,7 +2,6 @@ import { type Cluster, disksOf, type NodeDeath, type StartOptions } from '../clu
 import {
   addTo,
   type CorePlan,
-  majoritySteps,
   type Done,
   damagedBy,
   type FaultReport,
@@ -10,6 +9,7 @@ import {
   type Json,
   type Ms,
   majority,
+  majoritySteps,
   type NemesisEventName,
   type NodeId,
   type NodeObservation,
@@ -202,25 +202,19 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     loadGate: context.loadGate,
     beginMajorityPhase(done, core) {
       if (core !== undefined) majorityFaults = majoritySteps(core);
-      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) isolateMajority(done);
-      else
-        endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? isolateMajority(done) : done(error)));
+      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) injectStops(done);
+      else endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? injectStops(done) : done(error)));
     },
     endAll,
     reports: () => steps.map((step) => step.report()),
     active: () => steps.filter(isAtWork).map((step) => step.title),
   };
 
-  function isolateMajority(done: Done): void {
+  function injectStops(done: Done): void {
     const ended = [...steps];
-    // Whether the majority elects a leader is checked for the whole majority phase, not for the stop that affected the leader.
-    const majorityContext: StepContext = {
-      ...context,
-      failoverMaxMs: Number.POSITIVE_INFINITY,
-      correctProof: checkMajorityProof,
-      ofMajorityPhase: true,
-    };
-    const stops = majorityFaults.map((step, i) => new Step(step, schedule.length + i, majorityContext));
+    // Whether the majority elects a leader is checked for the whole phase, not for the stop that affected the leader.
+    const stopContext: StepContext = { ...context, failoverMaxMs: Infinity, correctProof: checkMajorityProof, ofMajorityPhase: true };
+    const stops = majorityFaults.map((step, i) => new Step(step, schedule.length + i, stopContext));
     steps.push(...stops);
     // The stops begin before the other faults end, so that a node that must stay down is not started in between.
     for (const step of ended) step.giveUp();

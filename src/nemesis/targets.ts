@@ -39,6 +39,7 @@ export interface TargetContext {
 /** `waitsFor` names what is still missing. */
 type Resolution<T> = { readonly ends: readonly T[] } | { readonly waitsFor: string };
 
+/** `in-force`: the fault is active on the node. */
 export type NodeEffect = { readonly state: 'in-force' | 'merged' } | { readonly state: 'idle' | 'missing'; readonly reason: string };
 
 /**

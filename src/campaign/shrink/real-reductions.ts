@@ -3,7 +3,7 @@
  * finding which faults matter. Operations stay drawn, because a script would not repeat their timing.
  */
 import { type FaultStep, type Ms, type Plan, roundMs, type Timing } from '../../core/index.ts';
-import { keepSteps, moveReadBacks, withMajorityPhase, withFaults, withPhases } from './plan-edits.ts';
+import { keepSteps, moveReadBacks, withFaults, withMajorityPhase, withPhases } from './plan-edits.ts';
 import { reduceOperations, warp } from './reductions.ts';
 import { ddmin, type Search, type Timeline, timelineOf } from './search.ts';
 

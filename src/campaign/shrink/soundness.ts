@@ -1,9 +1,9 @@
 import {
-  majoritySteps,
   defaultSimulation,
   type FaultStep,
   faultKindOf,
   liesIn,
+  majoritySteps,
   minorityOf,
   type NodeId,
   type Plan,

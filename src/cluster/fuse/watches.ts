@@ -1,7 +1,6 @@
 /**
  * Holds a program just before one of its file operations, or makes that operation fail. File triggers and crash searches use this. A watch
- * sees only nodes that are up: no fault can affect a node that starts or stops, and the harness changes the files of a node that is
- * down.
+ * sees only nodes that are up: no fault can affect a node that starts or stops, and the harness changes the files of a node that is down.
  */
 import {
   type FileOperation,

@@ -1,6 +1,6 @@
 import { drawInteger, drawItem } from '../random.ts';
 import type { Ms } from '../time.ts';
-import { type FaultDescription, type FaultFamily, onNodes, type RandomFaultOf, soft, affectsService, type Target } from './description.ts';
+import { affectsService, type FaultDescription, type FaultFamily, onNodes, type RandomFaultOf, soft, type Target } from './description.ts';
 
 const clocks: FaultFamily = {
   title: 'Clocks',

@@ -1,5 +1,5 @@
 /** Faults that concern the bytes and packets of a TCP connection, whatever messages it carries. */
-import { type FaultDescription, type FaultFamily, type LinkFault, soft, affectsService } from './description.ts';
+import { affectsService, type FaultDescription, type FaultFamily, type LinkFault, soft } from './description.ts';
 import { links } from './messages.ts';
 
 const connections: FaultFamily = {

@@ -5,6 +5,7 @@ import { drawItem, drawOrder } from '../random.ts';
 import { clock } from './clock.ts';
 import { blackhole, fragment } from './connections.ts';
 import {
+  affectsService,
   type FaultDescription,
   type FaultField,
   hard,
@@ -12,7 +13,6 @@ import {
   type RandomFaultOf,
   type ServiceFault,
   soft,
-  affectsService,
 } from './description.ts';
 import { bitRot, diskLoss, failedFsync, fullDisk, misdirectedWrite, skippedFsync, slowDisk, truncatedFile } from './disks.ts';
 import { pauseLoad } from './load.ts';

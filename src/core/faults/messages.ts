@@ -1,6 +1,6 @@
 import { drawInteger, drawUnit } from '../random.ts';
 import type { Ms } from '../time.ts';
-import { type FaultDescription, type FaultFamily, hard, type LinkFault, soft, affectsService } from './description.ts';
+import { affectsService, type FaultDescription, type FaultFamily, hard, type LinkFault, soft } from './description.ts';
 
 export const messages: FaultFamily = {
   title: 'Messages and connections',

@@ -1,5 +1,5 @@
 import { drawInteger } from '../random.ts';
-import { type FaultDescription, hard, type LinkFault, affectsService } from './description.ts';
+import { affectsService, type FaultDescription, hard, type LinkFault } from './description.ts';
 import { links, match, messages } from './messages.ts';
 
 /**

@@ -17,8 +17,8 @@ import { randomSchedule } from './random-faults.ts';
 import { swarm } from './swarm.ts';
 import { upgrade } from './upgrade.ts';
 
-export { drawMajority } from './majority-nodes.ts';
 export { isAddedTask, maintenance } from './maintenance.ts';
+export { drawMajority } from './majority-nodes.ts';
 export { instantMs, randomSchedule, requireDrawable } from './random-faults.ts';
 export { latestStartOf, servedMs, takesNodeAway } from './steps.ts';
 export { swarm } from './swarm.ts';

@@ -22,8 +22,8 @@ import {
 } from '../../core/index.ts';
 
 /**
- * One plan in four leaves no node out of the majority. Half of the plans cut links in the majority, if the
- * majority can spare any.
+ * One plan in four leaves no node out of the majority. Half of the plans cut links inside
+ * it, if it can spare any.
  */
 const nobodyShare = [true, false, false, false];
 const cutsShare = [true, false];

@@ -1,6 +1,5 @@
 import {
   commonNameOf,
-  majoritySteps,
   cutOf,
   defined,
   type FaultStep,
@@ -9,6 +8,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  majoritySteps,
   type NemesisEvent,
   type PhaseName,
   type Plan,

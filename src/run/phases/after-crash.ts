@@ -24,8 +24,8 @@ import {
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
-import { awaitConvergence, type Convergence } from './majority-phase.ts';
 import { type FinalReadsResult, finalRounds, readEverywhere } from './final-reads.ts';
+import { awaitConvergence, type Convergence } from './majority-phase.ts';
 import { brokenResult, type RunPhasesResult } from './phases-result.ts';
 import type { drivePhases, RunPhasesOptions } from './run-phases.ts';
 import { startNodes } from './start-nodes.ts';

@@ -24,11 +24,11 @@ import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
-import { convergenceBound } from './majority-phase.ts';
 import { feedersOf } from './feeders.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
 import type { KnownHangs } from './known-hangs.ts';
 import type { LivenessEvidence } from './liveness.ts';
+import { convergenceBound } from './majority-phase.ts';
 import type { QueryControls } from './query-controls.ts';
 import { recoveryFindings, WriteProbes } from './recovery.ts';
 

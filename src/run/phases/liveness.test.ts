@@ -3,10 +3,10 @@ import { raft } from '../../../nodes/raft/system.ts';
 import { GRACE_FACTOR, type Json, type Plan } from '../../core/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
 import { raftSmokePlan } from '../plan/test-plan.ts';
-import type { MajorityResult } from './majority-phase.ts';
-import { timeoutFactorOf } from './majority-phase.ts';
 import type { NodeAnswers } from './final-reads.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
+import type { MajorityResult } from './majority-phase.ts';
+import { timeoutFactorOf } from './majority-phase.ts';
 
 const plan: Plan = {
   ...raftSmokePlan,

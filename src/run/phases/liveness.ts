@@ -21,8 +21,8 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
-import { type Convergence, type MajorityResult, majorityNodes, unavailableResult } from './majority-phase.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
+import { type Convergence, type MajorityResult, majorityNodes, unavailableResult } from './majority-phase.ts';
 import { type Probed, recoveryFindings } from './recovery.ts';
 import {
   answersIn,

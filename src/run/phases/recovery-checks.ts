@@ -4,10 +4,10 @@ import { type CheckerResult, forAll, type Ms, type Plan, type ResolvedSystem } f
 import type { DecisionLog } from '../../nemesis/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
-import type { Convergence } from './majority-phase.ts';
 import type { FinalChecks } from './final-checks.ts';
 import type { KnownHangs } from './known-hangs.ts';
 import { type LivenessEvidence, livenessOf } from './liveness.ts';
+import type { Convergence } from './majority-phase.ts';
 
 interface RecoveryChecksOptions {
   readonly plan: Plan;

@@ -43,19 +43,19 @@ import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { hadEffect, type ServiceRecord } from '../record/figures.ts';
 import { timesUnableToServe, timesWithoutLoad } from '../record/unable-to-serve.ts';
-import {
-  awaitConvergence,
-  checkMajorityAvailability,
-  convergenceBound,
-  majorityNodes,
-  lostNodes,
-  timeoutFactorOf,
-  whyNoRecovery,
-} from './majority-phase.ts';
 import { FinalChecks } from './final-checks.ts';
 import { KnownHangs } from './known-hangs.ts';
 import { refuseLeftoverData } from './leftover-data.ts';
 import { type LivenessEvidence, livenessRemarks } from './liveness.ts';
+import {
+  awaitConvergence,
+  checkMajorityAvailability,
+  convergenceBound,
+  lostNodes,
+  majorityNodes,
+  timeoutFactorOf,
+  whyNoRecovery,
+} from './majority-phase.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { Outages } from './outages.ts';
 import { brokenResult, markedIfOutside, type RunPhasesResult, remarksOnFaults } from './phases-result.ts';

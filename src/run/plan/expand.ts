@@ -52,7 +52,7 @@ import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
 import { changesAllKeys } from '../clients/own-keys.ts';
 import { blindCheckersOf, requireAttachable } from './attached-system.ts';
-import { withMajorityPhase, withDefaultMajorityPhase } from './draw-majority.ts';
+import { withDefaultMajorityPhase, withMajorityPhase } from './draw-majority.ts';
 import { faultsOf } from './faults.ts';
 import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';

@@ -116,7 +116,7 @@ export class LiveTally {
   }
 
   /** `epochName` is the system's word for an epoch. */
-  state(nowMs: number, timeLimitMs: number | undefined, epochName = 'epoch'): Omit<LiveState, 'hasCore' | 'liveCheckers'> {
+  state(nowMs: number, timeLimitMs: number | undefined, epochName = 'epoch'): Omit<LiveState, 'hasMajorityPhase' | 'liveCheckers'> {
     // Time also advances without events. Otherwise a system that no longer answers would keep showing its last rate.
     const nowNs = this.#lastAtMs === undefined ? 0 : this.#lastNs + (nowMs - this.#lastAtMs) * 1e6;
     const second = Math.floor(nowNs / 1e9);

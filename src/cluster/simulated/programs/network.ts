@@ -12,8 +12,8 @@ import {
   keptPart,
   type LinkDecision,
   type LinkTable,
-  ruleApplies,
   type ResetEffect,
+  ruleApplies,
   stream,
   UNDESCRIBED,
 } from '../../../network/index.ts';
