@@ -4,12 +4,12 @@
  * which would take most of the time. Arguments: the first seed, the budget, and the bug, if any.
  */
 import { drawPlan } from '../src/campaign/index.ts';
-import { parsePositiveDuration, subjectOf } from '../src/cli/options/subject.ts';
+import { parsePositiveDuration, subjectWithoutPlans } from '../src/cli/options/subject.ts';
 import { simulateRun } from '../src/run/index.ts';
 
 const [firstSeed, budget = '', ...bug] = process.argv.slice(2);
 const budgetMs = parsePositiveDuration(budget, '--budget');
-const { entries, systems } = await subjectOf(undefined, { bug }, 'simulated');
+const { entries, systems } = await subjectWithoutPlans(undefined, { bug }, 'simulated');
 const [entry] = entries;
 if (entry === undefined) throw new Error('The default suite has no entry.');
 

@@ -13,7 +13,7 @@ import { fullKinds } from '../dist/checkers/raft-safety/declaration.js';
 import { raftSafety } from '../dist/checkers/raft-safety/index.js';
 import { systems } from '../dist/nodes/index.js';
 import { drawPlan } from '../dist/src/campaign/explore/index.js';
-import { subjectOf } from '../dist/src/cli/options/subject.js';
+import { subjectWithoutPlans } from '../dist/src/cli/options/subject.js';
 import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../dist/src/run/plan/expand.js';
 import { simulateRun } from '../dist/src/run/simulated-run.js';
 
@@ -31,7 +31,7 @@ const levels = {
 };
 
 const raft = systems.get('raft');
-const [entry] = (await subjectOf(undefined, { bug: [], nodeArg: [], set: [], env: [] }, 'simulated')).entries;
+const [entry] = (await subjectWithoutPlans(undefined, { bug: [], nodeArg: [], set: [], env: [] }, 'simulated')).entries;
 const only = argv.only?.split(',');
 const bugs = raft.variants.filter(
   ({ name, foundBy }) => foundBy.some((by) => by.startsWith('raft-safety')) && (only?.includes(name) ?? true),

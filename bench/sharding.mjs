@@ -7,7 +7,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { positionOf, Ring } from '../dist/nodes/sharded-raft/ring.js';
+import { Ring, ringPosition } from '../dist/nodes/sharded-raft/ring.js';
 import { defaultSettings, groupNames } from '../dist/nodes/sharded-raft/settings.js';
 import { drawPlan } from '../dist/src/campaign/explore/index.js';
 import { randomFaultsWith } from '../dist/src/core/index.js';
@@ -37,7 +37,7 @@ async function measureJoins(cluster) {
     const before = ringOf(n);
     const after = ringOf(n + 1);
     const joining = `g${n + 1}`;
-    const keyOf = (from, to) => keys.find((key) => before.ownerAt(positionOf(key)) === from && after.ownerAt(positionOf(key)) === to);
+    const keyOf = (from, to) => keys.find((key) => before.ownerAt(ringPosition(key)) === from && after.ownerAt(ringPosition(key)) === to);
     const probed = [keyOf('g1', 'g1'), ...groupNames(n).map((source) => keyOf(source, joining))];
     const joined = succeed(cluster, 'POST', '/ring/join', { group: joining }).then(() => settledSizes(cluster, n));
     const [stayingMs, ...movingMs] = await Promise.all(probed.map((key) => longestWait(cluster, key, joined)));
@@ -61,7 +61,7 @@ async function measureJoins(cluster) {
 async function load(cluster) {
   const ring = ringOf(2);
   for (const group of groupNames(2)) {
-    const own = keys.filter((key) => ring.ownerAt(positionOf(key)) === group);
+    const own = keys.filter((key) => ring.ownerAt(ringPosition(key)) === group);
     for (let at = 0; at < own.length; at += KEYS_IN_TRANSACTION) {
       const steps = own.slice(at, at + KEYS_IN_TRANSACTION).map((key) => ({ f: 'put', key, value: `value of ${key}` }));
       await succeed(cluster, 'POST', '/txn', { if: [], do: steps });

@@ -35,7 +35,7 @@ export function checkHistoryFile(path: string, model: string | objects.Model, op
 /** Also checks the records that a user's test holds in an array, by the rules for files. */
 export function checkRecords(source: Source, model: string | objects.Model, options: HistoryFileOptions = {}): HistoryCheck {
   const startedMs = performance.now();
-  const checker = checkerOf(model, options);
+  const checker = chooseHistoryChecker(model, options);
   try {
     return withMemoryLimit(options.memoryBytes, () => checkSource(source, checker, options));
   } catch (error) {
@@ -56,7 +56,7 @@ export function checkRecords(source: Source, model: string | objects.Model, opti
   }
 }
 
-function checkerOf(given: string | objects.Model, options: HistoryFileOptions): HistoryChecker<HistoryCheck> {
+function chooseHistoryChecker(given: string | objects.Model, options: HistoryFileOptions): HistoryChecker<HistoryCheck> {
   if (typeof given === 'object') return objects.objectChecker(given, options);
   if (!fileModelNames.includes(given))
     throw badInput('unknown-model', `expected a model out of ${fileModelNames.join(', ')}, got '${given}'`);

@@ -52,7 +52,7 @@ export async function bundlePage(entry) {
 
 /** The policy lets nothing run or load but this very script and style, whatever the data holds. */
 function html(script, style, { title, waiting }) {
-  const policy = `default-src 'none'; script-src ${hashOf(script)}; style-src ${hashOf(style)}; base-uri 'none'; form-action 'none'`;
+  const policy = `default-src 'none'; script-src ${cspHashSource(script)}; style-src ${cspHashSource(style)}; base-uri 'none'; form-action 'none'`;
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -73,7 +73,7 @@ function html(script, style, { title, waiting }) {
 `;
 }
 
-function hashOf(text) {
+function cspHashSource(text) {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }
 

@@ -50,14 +50,14 @@ export const broadcast: Workload = {
   settleMs: SETTLE_MS,
 };
 
-export const gCounter: Workload = counterOf('g-counter', 'A counter that only grows ends with the sum of its adds on every node.', 0);
-export const pnCounter: Workload = counterOf(
+export const gCounter: Workload = counterWorkload('g-counter', 'A counter that only grows ends with the sum of its adds on every node.', 0);
+export const pnCounter: Workload = counterWorkload(
   'pn-counter',
   'A counter that grows and shrinks ends with the sum of its adds on every node.',
   -5,
 );
 
-function counterOf(name: string, description: string, lowestDelta: number): Workload {
+function counterWorkload(name: string, description: string, lowestDelta: number): Workload {
   return {
     name,
     description,

@@ -4,9 +4,9 @@
  */
 import {
   addIntegers,
+  decodeInteger,
   type FinalRead,
   integerAsJson,
-  integerOf,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -41,7 +41,7 @@ export const kafka: Workload = {
       weight: 40,
       keyless: true,
       answers: true,
-      value: (context) => [['send', logOf(context), context.serial]],
+      value: (context) => [['send', maelstromLogKey(context), context.serial]],
       keys: (value) => [String(stepOf(value)[1])],
       renameKeys: renameInSteps,
       observed: () => [],
@@ -50,7 +50,7 @@ export const kafka: Workload = {
       weight: 30,
       keyless: true,
       readOnly: true,
-      value: ({ memory }) => [['poll', consumerOf(memory).positions]],
+      value: ({ memory }) => [['poll', consumerState(memory).positions]],
       renameKeys: renameInSteps,
       observed: (_, answer) => Object.values(lastOffsets(answer)),
       again(value, answer) {
@@ -61,17 +61,17 @@ export const kafka: Workload = {
         return Object.keys(further).length === 0 ? undefined : [['poll', { ...positions, ...further }]];
       },
     },
-    'commit-offsets': { weight: 25, keyless: true, value: ({ memory }) => consumerOf(memory).uncommitted, renameKeys: renameNames },
+    'commit-offsets': { weight: 25, keyless: true, value: ({ memory }) => consumerState(memory).uncommitted, renameKeys: renameNames },
     'list-committed-offsets': { weight: 5, keyless: true, readOnly: true, value: keysToList, renameKeys: renameNames, observed: () => [] },
   },
   next(context) {
-    const { positions, uncommitted } = consumerOf(context.memory);
+    const { positions, uncommitted } = consumerState(context.memory);
     if (Object.keys(uncommitted).length > 0) return 'commit-offsets';
     if (context.draw.unit() < 0.5) return 'send';
-    return Object.hasOwn(positions, logOf(context)) && context.draw.unit() >= RESTART_SHARE ? 'poll' : 'list-committed-offsets';
+    return Object.hasOwn(positions, maelstromLogKey(context)) && context.draw.unit() >= RESTART_SHARE ? 'poll' : 'list-committed-offsets';
   },
   remember(memory, { f, value }, completion): Consumer {
-    const { positions, uncommitted } = consumerOf(memory);
+    const { positions, uncommitted } = consumerState(memory);
     if (f === 'commit-offsets') return { positions, uncommitted: {} };
     if (f === 'send' || completion.type !== 'ok') return { positions, uncommitted };
     if (f !== 'poll') return { positions: resumed(positions, Array.isArray(value) ? value : [], completion.value), uncommitted };
@@ -82,12 +82,12 @@ export const kafka: Workload = {
   settleMs: SETTLE_MS,
 };
 
-function consumerOf(memory: Json | undefined): Consumer {
+function consumerState(memory: Json | undefined): Consumer {
   return (memory as Consumer | undefined) ?? { positions: {}, uncommitted: {} };
 }
 
 /** Maelstrom's keys are digits. */
-function logOf({ key }: OperationContext): string {
+function maelstromLogKey({ key }: OperationContext): string {
   return key.replace(/^k/, '');
 }
 
@@ -97,15 +97,15 @@ function stepOf(value: Json): readonly Json[] {
 
 /** A new key, or after a restart all keys of the consumer. */
 function keysToList(context: OperationContext): string[] {
-  const keys = Object.keys(consumerOf(context.memory).positions);
-  return keys.includes(logOf(context)) ? keys : [logOf(context)];
+  const keys = Object.keys(consumerState(context.memory).positions);
+  return keys.includes(maelstromLogKey(context)) ? keys : [maelstromLogKey(context)];
 }
 
 /** Keys are numbers, which objects keep in ascending order: so the oldest keys are given up. */
 function resumed(positions: JsonObject, keys: readonly Json[], answer: Json): JsonObject {
   const committed = isJsonObject(answer) ? answer : {};
   const listed = keys.map(String).map((key): [string, Json] => {
-    const offset = integerOf(committed[key]) ?? 0;
+    const offset = decodeInteger(committed[key]) ?? 0;
     return [key, offset < 0 ? 0 : integerAsJson(offset)];
   });
   const others = Object.entries(positions).filter(([key]) => !keys.includes(key));
@@ -116,7 +116,7 @@ function resumed(positions: JsonObject, keys: readonly Json[], answer: Json): Js
 function lastOffsets(answer: Json): JsonObject {
   const messages = stepOf(answer)[1];
   const entries = Object.entries(isJsonObject(messages) ? messages : {}).flatMap(([key, pairs]): [string, Json][] => {
-    const offset = Array.isArray(pairs) ? integerOf(pairs.at(-1)?.[0]) : undefined;
+    const offset = Array.isArray(pairs) ? decodeInteger(pairs.at(-1)?.[0]) : undefined;
     return offset === undefined ? [] : [[key, integerAsJson(offset)]];
   });
   return Object.fromEntries(entries);
@@ -125,8 +125,8 @@ function lastOffsets(answer: Json): JsonObject {
 /** The new positions of those keys in which a poll got further. */
 function advanced(positions: JsonObject, polled: JsonObject): JsonObject {
   const entries = Object.entries(positions).flatMap(([key, position]): [string, Json][] => {
-    const last = integerOf(polled[key]);
-    return last === undefined || last < (integerOf(position) ?? 0) ? [] : [[key, integerAsJson(addIntegers(last, 1))]];
+    const last = decodeInteger(polled[key]);
+    return last === undefined || last < (decodeInteger(position) ?? 0) ? [] : [[key, integerAsJson(addIntegers(last, 1))]];
   });
   return Object.fromEntries(entries);
 }

@@ -25,7 +25,7 @@ export const listAppend: Workload = {
     from: 'Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations" (2020); Jepsen\'s list-append workload.',
   },
   checkers: ['list-append', 'statistics', 'performance'],
-  operations: { txn: transactionOf(({ draw }, key, value) => [draw.unit() < 0.5 ? ['r', key, null] : ['append', key, value]]) },
+  operations: { txn: transactionOperationKind(({ draw }, key, value) => [draw.unit() < 0.5 ? ['r', key, null] : ['append', key, value]]) },
   changesPerKey: CHANGES_PER_KEY,
   finalReads,
 };
@@ -42,7 +42,7 @@ export const rwRegister: Workload = {
     from: 'Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations" (2020); Jepsen\'s rw-register workload.',
   },
   checkers: ['rw-register', 'statistics', 'performance'],
-  operations: { txn: transactionOf(accessRegister) },
+  operations: { txn: transactionOperationKind(accessRegister) },
   changesPerKey: CHANGES_PER_KEY,
   finalReads,
 };
@@ -55,7 +55,7 @@ function accessRegister({ draw }: OperationContext, key: string, value: string):
 }
 
 /** `access` draws the steps for one key; `value` is the one that they may write. */
-function transactionOf(access: (context: OperationContext, key: string, value: string) => readonly Step[]): OperationKind {
+function transactionOperationKind(access: (context: OperationContext, key: string, value: string) => readonly Step[]): OperationKind {
   return {
     weight: 1,
     keyless: true,
@@ -70,13 +70,13 @@ function transactionOf(access: (context: OperationContext, key: string, value: s
       }
       return steps;
     },
-    keys: (value) => stepsOf(value).map(([, key]) => key),
+    keys: (value) => transactionSteps(value).map(([, key]) => key),
     renameKeys: renameInSteps,
-    onlyReads: (value) => stepsOf(value).every(([f]) => f === 'r'),
+    onlyReads: (value) => transactionSteps(value).every(([f]) => f === 'r'),
   };
 }
 
-function stepsOf(value: Json): readonly Step[] {
+function transactionSteps(value: Json): readonly Step[] {
   return Array.isArray(value) ? (value as readonly Step[]) : [];
 }
 

@@ -16,7 +16,7 @@ export const txn: Workload = {
   model: 'multi-register',
   checkers: ['linearizability', 'statistics', 'performance'],
   operations: {
-    txn: { weight: 70, answers: true, value: transaction, leaves: (_, answer) => answer, keys: keysOf, renameKeys: renameInSteps },
+    txn: { weight: 70, answers: true, value: transaction, leaves: (_, answer) => answer, keys: accessedKeys, renameKeys: renameInSteps },
     read: { weight: 30, readOnly: true },
   },
   operationsPerRotation: 30,
@@ -29,7 +29,7 @@ function transaction({ key, unique, lastSeen, draw }: OperationContext): Json {
   return [['r', key, expected], ...others, ...(draw.unit() < 0.6 ? [['w', key, unique]] : [])];
 }
 
-function keysOf(accesses: Json): string[] {
+function accessedKeys(accesses: Json): string[] {
   return Array.isArray(accesses) ? accesses.map(([, key]) => key) : [];
 }
 

@@ -267,12 +267,12 @@ function describeContradiction([one, other]: Contradiction): string {
   const both = new Set([...one.to].filter((receiver) => other.to.has(receiver)));
   const sent =
     both.size > 0
-      ? `${namesOf(both)} both its ${String(type)} for ${a} and one for ${b}`
-      : `${namesOf(one.to)} its ${String(type)} for ${a}, but ${namesOf(other.to)} one for ${b}`;
+      ? `${joinNodeNames(both)} both its ${String(type)} for ${a} and one for ${b}`
+      : `${joinNodeNames(one.to)} its ${String(type)} for ${a}, but ${joinNodeNames(other.to)} one for ${b}`;
   return `${node} contradicted itself: it sent ${sent}.`;
 }
 
-function namesOf(nodes: ReadonlySet<NodeId>): string {
+function joinNodeNames(nodes: ReadonlySet<NodeId>): string {
   const names = [...nodes].sort();
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }

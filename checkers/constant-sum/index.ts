@@ -15,7 +15,7 @@ interface Sum {
 }
 
 /** The sum of the balances that a read returned: a list of numbers. Undefined for anything else. */
-function sumOf(value: Json): Sum | undefined {
+function sumBalances(value: Json): Sum | undefined {
   const isList = Array.isArray(value) && value.length > 0 && value.every((balance) => typeof balance === 'number');
   if (!isList) return undefined;
   const total = value.reduce((sum, balance) => sum + balance, 0);
@@ -49,7 +49,7 @@ export const constantSum: Checker = {
     return {
       history(event) {
         if (!isClientEvent(event) || event.type !== 'ok' || event.f !== 'read') return;
-        const sum = sumOf(event.value);
+        const sum = sumBalances(event.value);
         if (sum === undefined) return;
         readCount += 1;
         const { key = '' } = event;

@@ -77,20 +77,20 @@ function checkCounters(log: OperationLog, violations: Violations<Rule>, mayDecre
   let readCount = 0;
   let acknowledgedCount = 0;
   for (const [key, operations] of log.byKey) {
-    const counter = counterOf(key, operations, mayDecrease);
+    const counter = buildCounter(key, operations, mayDecrease);
     const answered = counter.reads.filter(({ outcome }) => outcome === 'ok');
     const finals = answered.filter(({ finalAt }) => finalAt !== undefined);
     log.budget.spend(operations.length);
     checkBounds(counter, answered, violations);
     log.budget.spend(operations.length);
-    const groups = groupsOf(counter, finals);
+    const groups = groupFinalReads(counter, finals);
     const ends = groups.slice(0, GROUPS_MAX).map((group) => checkEnd(counter, group, violations));
     const unchecked =
       groups.length > GROUPS_MAX ? `adds go on during more than ${GROUPS_MAX} final reads; stop the adds before those` : undefined;
     doubt ??= aboutKey(key, gapInFinalReads(log, counter.reads) ?? ends.find((end) => end.doubt !== undefined)?.doubt ?? unchecked);
     const end = ends.at(-1);
     acceptable = end === undefined ? [] : withoutGaps(end.acceptable, end.step);
-    for (const read of finals) finalReads.push(integerAsJson(countOf(read)));
+    for (const read of finals) finalReads.push(integerAsJson(requireCounterValue(read)));
     readCount += answered.length;
     for (const { outcome } of counter.adds) if (outcome === 'ok') acknowledgedCount += 1;
   }
@@ -105,7 +105,7 @@ function checkCounters(log: OperationLog, violations: Violations<Rule>, mayDecre
   };
 }
 
-function counterOf(key: string | undefined, operations: readonly Operation[], mayDecrease: boolean): Counter {
+function buildCounter(key: string | undefined, operations: readonly Operation[], mayDecrease: boolean): Counter {
   const counter: Counter = { key, adds: [], deltas: [], reads: [] };
   for (const operation of operations) {
     const { f, argument, invoke, outcome } = operation;
@@ -121,7 +121,7 @@ function counterOf(key: string | undefined, operations: readonly Operation[], ma
 }
 
 /** A store has null for a counter that was never written. */
-function countOf({ answer, complete }: Operation): Integer {
+function requireCounterValue({ answer, complete }: Operation): Integer {
   return requireInteger(answer ?? 0, 'the result of read', complete);
 }
 
@@ -135,7 +135,7 @@ function checkBounds({ key, adds, deltas }: Counter, reads: readonly Operation[]
       if (delta < 0) lowest = addIntegers(lowest, delta);
       else highest = addIntegers(highest, delta);
     }
-    const count = countOf(read);
+    const count = requireCounterValue(read);
     if (lowest <= count && count <= highest) continue;
     violations.add('impossible-count', () => ({
       key,
@@ -150,7 +150,7 @@ function checkBounds({ key, adds, deltas }: Counter, reads: readonly Operation[]
 }
 
 /** Final reads that have the same adds before them, and the same after them. Usually that is all of them. */
-function groupsOf({ adds }: Counter, finals: readonly Operation[]): Operation[][] {
+function groupFinalReads({ adds }: Counter, finals: readonly Operation[]): Operation[][] {
   const firstFinal = finals[0]?.invoke ?? 0;
   const late = adds.filter(({ outcome, complete }) => outcome === 'ok' && complete > firstFinal);
   const ends = late.map(({ complete }) => complete).sort((a, b) => a - b);
@@ -183,11 +183,11 @@ function checkEnd(
   const certain = BigInt(sum);
   const sums = subsetSums(uncertain);
   const acceptable = sums.ranges.map(([from, to]): Range => [certain + from, certain + to]);
-  const isAcceptable = (read: Operation): boolean => includesSum(sums, BigInt(countOf(read)) - certain);
+  const isAcceptable = (read: Operation): boolean => includesSum(sums, BigInt(requireCounterValue(read)) - certain);
   for (const read of finals.filter((each) => !isAcceptable(each)))
     violations.add('wrong-final-count', () => {
-      const other = finals.find(isAcceptable) ?? finals.find((each) => countOf(each) !== countOf(read));
-      const nearest = Math.max(0, firstIndex(acceptable.length, (i) => (acceptable[i]?.[1] ?? 0n) >= countOf(read)) - 2);
+      const other = finals.find(isAcceptable) ?? finals.find((each) => requireCounterValue(each) !== requireCounterValue(read));
+      const nearest = Math.max(0, firstIndex(acceptable.length, (i) => (acceptable[i]?.[1] ?? 0n) >= requireCounterValue(read)) - 2);
       const steps = sums.step === 1n ? '' : `, in steps of ${sums.step}`;
       const allowed = `${nearest > 0 ? '…, ' : ''}${describeRanges(acceptable.slice(nearest))}${steps}`;
       const orElse = uncertain.length === 0 ? '' : `; with ${counted(uncertain.length, 'add')} of unknown outcome, it can be ${allowed}`;
@@ -199,11 +199,11 @@ function checkEnd(
           ...citeFew(adds.filter(({ invoke }) => invoke < read.complete)),
           ...(other === undefined ? [] : [citeRead(other)]),
         ],
-        conclusion: `The final read at ${read.finalAt} returned ${countOf(read)}, but the sum of ${counted(adds.filter(isCertain).length, 'acknowledged add')} is ${certain}${orElse}.`,
+        conclusion: `The final read at ${read.finalAt} returned ${requireCounterValue(read)}, but the sum of ${counted(adds.filter(isCertain).length, 'acknowledged add')} is ${certain}${orElse}.`,
       };
     });
   const all = uncertain.reduce((total, delta) => total + delta, certain);
-  const isDecided = sums.isExact || finals.every((read) => [certain, all].includes(BigInt(countOf(read))));
+  const isDecided = sums.isExact || finals.every((read) => [certain, all].includes(BigInt(requireCounterValue(read))));
   const doubt = isDecided ? undefined : `${uncertain.length} adds of unknown outcome have too many different sums to try`;
   return { acceptable, step: sums.step, doubt };
 }
@@ -217,7 +217,7 @@ function withoutGaps(ranges: readonly Range[], step: bigint): readonly Range[] {
 }
 
 function citeRead(read: Operation): Citation {
-  return [read, `read = ${countOf(read)}`];
+  return [read, `read = ${requireCounterValue(read)}`];
 }
 
 function citeLastAdd(add: Operation | undefined, role: string): Citation[] {

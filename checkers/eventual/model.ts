@@ -163,7 +163,7 @@ function checkWithin({ budgetMs, memoryBytes }: Limits, log: OperationLog, check
 
 function explain(log: OperationLog, rule: string, proof: Proof, count: number): Pick<Finding, 'message' | 'key' | 'events' | 'evidence'> {
   const distinct = proof.operations.filter(([operation], i) => proof.operations.findIndex(([other]) => other === operation) === i);
-  const views = distinct.map((citation, i) => viewOf(log, citation, i === 0));
+  const views = distinct.map((citation, i) => viewCitedOperation(log, citation, i === 0));
   const operations = views.toSorted((a, b) => a.invoke - b.invoke);
   const conclusion = `${proof.conclusion}${count === 1 ? '' : ` This is one of ${count.toLocaleString('en')} such cases.`}`;
   const steps = operations.map(({ process, invoke, text }) => `process ${process} at index ${invoke}: ${text}`);
@@ -184,7 +184,7 @@ function explain(log: OperationLog, rule: string, proof: Proof, count: number): 
   };
 }
 
-function viewOf(log: OperationLog, [operation, text]: Citation, isWrong: boolean): CitedOperationView {
+function viewCitedOperation(log: OperationLog, [operation, text]: Citation, isWrong: boolean): CitedOperationView {
   const { invoke, complete, process, node, f, outcome } = operation;
   return {
     invoke: log.indexAt(invoke),

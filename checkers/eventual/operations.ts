@@ -1,6 +1,6 @@
 /** Pairs the events of a history into operations, and tells which of them are final reads. */
 import { fieldNames, plainName } from 'porcupine-wasm';
-import { addTo, integerOf, isJsonObject, type Json } from '../../src/core/index.ts';
+import { addTo, decodeInteger, isJsonObject, type Json } from '../../src/core/index.ts';
 import { furtherData } from '../recorded/index.ts';
 import { Budget } from './budget.ts';
 
@@ -79,7 +79,7 @@ export class OperationLog {
     const position = this.indexes.length;
     this.indexes.push(event.index ?? position);
     this.lines.push(line);
-    this.times.push(typeof event.time === 'number' ? event.time : Number(integerOf(event.time)));
+    this.times.push(typeof event.time === 'number' ? event.time : Number(decodeInteger(event.time)));
     if (typeof event.process !== 'number') this.notePhase(event);
     else if (event.type === 'invoke') this.invoke(event, event.process, position);
     else this.complete(event, event.process, position);

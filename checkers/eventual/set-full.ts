@@ -6,7 +6,7 @@
 import type { Json } from '../../src/core/index.ts';
 import { aboutKey, type Citation, type Conclusion, citing, type Model, type Proof, type Violations } from './model.ts';
 import { gapInFinalReads, type Operation, type OperationLog, readerOf } from './operations.ts';
-import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
+import { counted, elementIn, returnedItems, shown, ValueMap } from './values.ts';
 
 const rules = {
   'lost-element': {
@@ -233,7 +233,7 @@ class SetCheck {
 
   private noteRead(read: Operation, rank: number, finalRank: number | undefined): void {
     let position = -1;
-    const values = inOrderOfAdds(itemsOf(read));
+    const values = inOrderOfAdds(returnedItems(read));
     this.log.budget.spend(values.length + 1);
     for (let i = 0; i < values.length; i += 1) {
       const value = values[i] ?? null;
@@ -342,7 +342,7 @@ function latencyMs(log: OperationLog, known: Operation, read: Operation | undefi
 }
 
 function describeRead(read: Operation): string {
-  return `read of ${counted(itemsOf(read).length, 'element')}`;
+  return `read of ${counted(returnedItems(read).length, 'element')}`;
 }
 
 function showing(read: Operation, value: Json): Citation {

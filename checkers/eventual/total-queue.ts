@@ -7,7 +7,7 @@ import { saysEmpty } from 'porcupine-wasm';
 import { type Json, sameJson } from '../../src/core/index.ts';
 import { aboutKey, type Citation, COUNTED_MAX, type Conclusion, citing, type Model, type Promises, type Violations } from './model.ts';
 import { gapInFinalReads, NEVER, type Operation, type OperationLog } from './operations.ts';
-import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
+import { counted, elementIn, returnedItems, shown, ValueMap } from './values.ts';
 
 const atLeastOnce = {
   'lost-enqueue': {
@@ -281,7 +281,7 @@ class QueueCheck {
 /** A drain returns a list, also the part of it that it got before its outcome became unknown. A dequeue returns null if there is nothing. */
 function takenBy(taker: Operation): readonly Json[] {
   const { f, outcome, answer } = taker;
-  if (f === 'drain') return outcome === 'ok' || (outcome === 'info' && Array.isArray(answer)) ? itemsOf(taker) : [];
+  if (f === 'drain') return outcome === 'ok' || (outcome === 'info' && Array.isArray(answer)) ? returnedItems(taker) : [];
   return outcome === 'ok' && answer !== null ? [answer] : [];
 }
 

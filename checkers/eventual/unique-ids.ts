@@ -1,5 +1,5 @@
 /** Checks that no two successful operations generated the same id. An id is any JSON value. */
-import { type Integer, integerAsJson, integerOf, type Json } from '../../src/core/index.ts';
+import { decodeInteger, type Integer, integerAsJson, type Json } from '../../src/core/index.ts';
 import type { Conclusion, Model, Violations } from './model.ts';
 import type { Operation, OperationLog } from './operations.ts';
 import { badValue, counted, shown, ValueMap } from './values.ts';
@@ -82,7 +82,7 @@ class IntegerRange {
   private hasOthers = false;
 
   include(id: Json): void {
-    const integer = this.hasOthers ? undefined : integerOf(id);
+    const integer = this.hasOthers ? undefined : decodeInteger(id);
     if (integer === undefined) {
       this.hasOthers = true;
       return;

@@ -1,5 +1,5 @@
 /** The values in operations: maps keyed by them, and their text in sentences and errors. */
-import { brief, type Integer, integerOf, isJsonObject, type Json } from '../../src/core/index.ts';
+import { brief, decodeInteger, type Integer, isJsonObject, type Json } from '../../src/core/index.ts';
 import { HistoryError, type Operation } from './operations.ts';
 
 const VALUE_CHARS_MAX = 60;
@@ -32,7 +32,7 @@ function sortedText(value: Json): string {
 
 /** A short text for people. An integer beyond 2^53 is shown as its digits. */
 export function shown(value: Json): string {
-  if (!Array.isArray(value)) return brief(String(integerOf(value) ?? JSON.stringify(value)), VALUE_CHARS_MAX);
+  if (!Array.isArray(value)) return brief(String(decodeInteger(value) ?? JSON.stringify(value)), VALUE_CHARS_MAX);
   const items = value.slice(0, ITEMS_SHOWN_MAX).map(shown).join(' ');
   return value.length > ITEMS_SHOWN_MAX ? `[${items} … ${counted(value.length, 'item')} in all]` : `[${items}]`;
 }
@@ -47,7 +47,7 @@ export function badValue(expected: string, got: Json, position: number): History
 }
 
 export function requireInteger(value: Json | undefined, what: string, position: number): Integer {
-  const integer = integerOf(value);
+  const integer = decodeInteger(value);
   if (integer === undefined) throw badValue(`an integer as ${what}`, value ?? null, position);
   return integer;
 }
@@ -59,7 +59,7 @@ export function elementIn({ f, argument, invoke }: Operation): Json {
 }
 
 /** The items that a successful operation returned. A store has null for a collection that was never written. */
-export function itemsOf({ f, answer, complete }: Operation): readonly Json[] {
+export function returnedItems({ f, answer, complete }: Operation): readonly Json[] {
   if (answer !== null && !Array.isArray(answer)) throw badValue(`a list as the result of ${f}`, answer, complete);
   return answer ?? [];
 }

@@ -77,7 +77,7 @@ export function changeOfWrite(by: Operation): Change {
   return { revision: revisionIn(by.answer, by.complete), key: by.key ?? '', value: by.f === 'put' ? by.argument : null, by };
 }
 
-export function readingOf(by: Operation, scope: Scope): Reading {
+export function parseReading(by: Operation, scope: Scope): Reading {
   const { f, argument, answer, invoke, complete } = by;
   const { events, entries, revision, compacted } = isJsonObject(answer) ? answer : {};
   const asked = isJsonObject(argument) ? argument['from'] : undefined;
@@ -157,7 +157,7 @@ export function describe(operation: Operation, scopes: Scopes): string {
   if (f === 'compact') return `compact the revisions before ${shown(argument)}`;
   if (isIdleDelete(operation)) return `delete ${key} = null, so it changed nothing`;
   if (isWrite(operation)) return `${f} ${key}${f === 'put' ? ` ${shown(argument)}` : ''}${outcome === 'ok' ? ` = revision ${answer}` : ''}`;
-  const { changes, scope, from, next, isCompacted } = readingOf(operation, scopes.of(operation));
+  const { changes, scope, from, next, isCompacted } = parseReading(operation, scopes.of(operation));
   const call = scope === scopes.all ? f : `${f} of the ${scope.isPrefix ? 'prefix' : 'key'} ${scope.text}`;
   if (f === 'list') return `${call} = ${counted(changes.length, 'key')} at revision ${next - 1}`;
   return `${call} from ${from} = ${isCompacted ? `compacted before ${next}` : `revisions ${shown(changes.map(({ revision }) => revision))}`}`;

@@ -18,8 +18,8 @@ import {
   includes,
   isIdleDelete,
   isWrite,
+  parseReading,
   type Reading,
-  readingOf,
   revisionIn,
   type Scope,
   Scopes,
@@ -88,7 +88,7 @@ class WatchCheck {
     this.readings = succeeded
       .filter(({ f }) => f === 'watch' || f === 'list')
       .map((by) => {
-        const reading = readingOf(by, this.scopes.of(by));
+        const reading = parseReading(by, this.scopes.of(by));
         log.budget.spend(reading.changes.length);
         return reading;
       });

@@ -205,7 +205,7 @@ class FailureDetectionSession implements TraceReader {
     if (!isOutdated) boot.latest.set(of, event);
     else if (event.event === 'suspect')
       this.#findings.push(
-        findingOf(
+        detectorFinding(
           'outdated-suspicion',
           `${boot.node} suspected ${of} for incarnation ${event['incarnation']}, though it knew incarnation ${latest['incarnation']}`,
           [latest, event],
@@ -266,7 +266,7 @@ class FailureDetectionSession implements TraceReader {
     const after = ((answer.at - begin.at) / 1000).toFixed(3);
     const title = `${watcher.node} still suspected ${of} after an answer from it`;
     const message = `${title}, which came ${after} s after the suspicion began.`;
-    return [{ ...findingOf('suspicion-stays', title, [begin, answer]), message }];
+    return [{ ...detectorFinding('suspicion-stays', title, [begin, answer]), message }];
   }
 
   /** Was a fault active shortly before? */
@@ -286,7 +286,7 @@ function unnoticed(down: Boot, watcher: Boot): Finding {
   };
 }
 
-function findingOf(rule: Rule, title: string, events: readonly TraceEvent[], further = ''): Finding {
+function detectorFinding(rule: Rule, title: string, events: readonly TraceEvent[], further = ''): Finding {
   return { rule, title, message: `${title}.${further}`, trace: events.map(referTo) };
 }
 

@@ -135,7 +135,7 @@ class HappensBeforeSession implements TraceReader {
       const title =
         later === sent?.event
           ? `${event.node} gave the receipt of a message the Lamport time ${lamport}, though ${later.node} had given its sending ${later['lamport']}`
-          : `${nameOf(event)} had the Lamport time ${lamport}, and the event before it had ${later['lamport']}`;
+          : `${nameTraceEvent(event)} had the Lamport time ${lamport}, and the event before it had ${later['lamport']}`;
       this.#found('lamport-order', [later, event], title);
     }
     if (this.#wrong.has(process.name)) return;
@@ -146,7 +146,7 @@ class HappensBeforeSession implements TraceReader {
       this.#wrong.add(process.name);
       const isOwn = name === process.name;
       const whose = isOwn ? 'of its own events' : `events of ${readable(name)}`;
-      const title = `the vector clock of ${nameOf(event)} counts ${shown} ${whose}, and should count ${right}`;
+      const title = `the vector clock of ${nameTraceEvent(event)} counts ${shown} ${whose}, and should count ${right}`;
       const anew = isOwn && event.boot > 1 ? ` A restarted node is a new process, whose entry is ${name}.` : '';
       this.#found('vector-order', [event], title, anew);
       return;
@@ -166,7 +166,7 @@ function processOf(node: string, boot: number): string {
   return boot === 1 ? node : `${node}/${boot}`;
 }
 
-function nameOf({ node, boot, seq }: TraceEvent): string {
+function nameTraceEvent({ node, boot, seq }: TraceEvent): string {
   return `event ${seq} of ${readable(processOf(node, boot))}`;
 }
 

@@ -76,7 +76,7 @@ export class ApplicationRecord {
   }
 }
 
-export function idOf({ invocation }: Call): string {
+export function callId({ invocation }: Call): string {
   return String(Object(invocation.value).id);
 }
 
@@ -96,7 +96,7 @@ function faultsIn(history: readonly HistoryEvent[], plan: Plan): Fault[] {
     if (f === 'fault-begin') {
       const kind = String(value['kind']);
       const target = [value['target'] ?? []].flat().map(String);
-      faults.set(id, { id, kind, name: step === undefined ? kind : nameOf(step), target, from: time, to: Number.POSITIVE_INFINITY });
+      faults.set(id, { id, kind, name: step === undefined ? kind : nameFaultStep(step), target, from: time, to: Number.POSITIVE_INFINITY });
     } else if (f === 'fault-end' && begun !== undefined) {
       begun.to = time;
       begun.isIdle = value['state'] === 'idle';
@@ -105,7 +105,7 @@ function faultsIn(history: readonly HistoryEvent[], plan: Plan): Fault[] {
   return [...faults.values()];
 }
 
-function nameOf(step: FaultStep): string {
+function nameFaultStep(step: FaultStep): string {
   if (step.kind !== 'reset') return commonNameOf(step);
   const reset = step.orderly === true ? 'reset with FIN' : 'reset';
   if (step.keeps !== undefined) return `${reset} in the middle of a reply`;

@@ -124,7 +124,7 @@ export class Explainer {
 
 function describeCall({ invocation, completion }: Call): string {
   const steps = completion?.detail?.steps;
-  return `${readableFields(invocation.value)} ${outcomeOf(completion)}${steps === undefined ? '' : ` (${steps.join('; ')})`}`;
+  return `${readableFields(invocation.value)} ${describeCallOutcome(completion)}${steps === undefined ? '' : ` (${steps.join('; ')})`}`;
 }
 
 /** The actions whose id is in the row. Without any: those that sent the same values as its columns of the same names. */
@@ -155,7 +155,7 @@ function citation(call: Call, suspicion: Suspicion | undefined): OperationsEvide
   };
 }
 
-function outcomeOf(completion: ClientEvent | undefined): string {
+function describeCallOutcome(completion: ClientEvent | undefined): string {
   if (completion?.type === 'ok') return 'was acknowledged';
   if ((completion?.detail?.violation ?? completion?.detail?.assertion) !== undefined) return 'got a wrong answer';
   return `${completion?.type === 'fail' ? 'was refused' : 'had an unknown outcome'} (${completion?.error ?? 'no answer'})`;

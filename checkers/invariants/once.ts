@@ -1,6 +1,6 @@
 /** Judges `once`. An effect too many counts in any answer, whatever repairs it later. A missing one counts only in the last answers. */
 import { areNewest, type ClientEvent, type InvariantPlan, type Json } from '../../src/core/index.ts';
-import { type ApplicationRecord, type Call, idOf } from './application-record.ts';
+import { type ApplicationRecord, type Call, callId } from './application-record.ts';
 import type { Explainer } from './explain.ts';
 import { doubtAboutPage, doubtAboutSessions } from './partial-lists.ts';
 import { type Counted, type Doubt, isExhausted, type Judged, lastQueries, type Query } from './queries.ts';
@@ -45,7 +45,7 @@ export function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], r
 }
 
 function countEffects(invariant: InvariantPlan, queries: readonly Query[], calls: readonly Call[]): Tally {
-  const byId = new Map(calls.map((call) => [idOf(call), call]));
+  const byId = new Map(calls.map((call) => [callId(call), call]));
   const last = new Set(lastQueries(queries));
   const tally: Tally = {
     missing: new Map(),
@@ -113,5 +113,5 @@ function isTail({ missing, shown }: Tally, queries: readonly Query[]): boolean {
   const isAfterControl = ({ invocation }: Call): boolean => invocation.index > controlIndex;
   if ([...shown.keys()].some(isAfterControl) && ![...missing.keys()].every(isAfterControl)) return false;
   const hasVanished = [...missing.values()].some(({ query, shownBy }) => shownBy !== undefined && shownBy.node === query.node);
-  return !hasVanished && areNewest([...missing.keys()].map(idOf).map(Number), [...shown.keys()].map(idOf));
+  return !hasVanished && areNewest([...missing.keys()].map(callId).map(Number), [...shown.keys()].map(callId));
 }

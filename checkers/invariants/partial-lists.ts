@@ -12,7 +12,7 @@ import {
   type QueryAnswer,
   restartsNodes,
 } from '../../src/core/index.ts';
-import { type ApplicationRecord, type Call, idOf } from './application-record.ts';
+import { type ApplicationRecord, type Call, callId } from './application-record.ts';
 import { type Counted, type Doubt, lastQueries, type Query, queriesAmong } from './queries.ts';
 
 const ADVICE = 'let it list all rows, or ask for one {id}';
@@ -72,9 +72,9 @@ export function doubtAboutUnseenRows(invariant: InvariantPlan, queries: readonly
   const acknowledged = record.actions.filter(({ completion }) => completion?.type === 'ok');
   for (const { answer, completion } of lastQueries(queries)) {
     const ids = new Set(answer.unfiltered?.ids);
-    const listed = acknowledged.filter((call) => ids.has(idOf(call)));
+    const listed = acknowledged.filter((call) => ids.has(callId(call)));
     const actions = new Set(listed.map(({ invocation }) => invocation.f));
-    const unlisted = acknowledged.filter((call) => actions.has(call.invocation.f) && !ids.has(idOf(call)));
+    const unlisted = acknowledged.filter((call) => actions.has(call.invocation.f) && !ids.has(callId(call)));
     if (listed.length > 0 && unlisted.length === 0) continue;
     if (answer.nextPage !== undefined)
       return { doubt: `has a query that checks only one page (${answer.nextPage}): let it cover all rows. ${IF_WHOLE}` };
@@ -127,7 +127,7 @@ function isWhole(
   record: ApplicationRecord,
 ): boolean {
   if (countAfterRestart(invariant, last.query.completion.node, record) > last.count) return true;
-  if (lists.some(({ count }) => count > last.count) || missing.some((call) => last.ids.has(idOf(call)))) return true;
+  if (lists.some(({ count }) => count > last.count) || missing.some((call) => last.ids.has(callId(call)))) return true;
 
   const control = lastControlOf(lists);
   if (control === undefined) return false;
@@ -135,8 +135,8 @@ function isWhole(
 
   // The list lacked such a call while it still had room, and then took a later one.
   const isLater = ({ invocation }: Call): boolean => invocation.index > control.query.completion.index;
-  const wasLacked = missing.some((call) => !isLater(call) && !control.ids.has(idOf(call)));
-  return wasLacked && record.actions.some((call) => isLater(call) && last.ids.has(idOf(call)));
+  const wasLacked = missing.some((call) => !isLater(call) && !control.ids.has(callId(call)));
+  return wasLacked && record.actions.some((call) => isLater(call) && last.ids.has(callId(call)));
 }
 
 /** The last list is as long as any before it. */
@@ -148,7 +148,7 @@ function doubtAboutFullList(
   record: ApplicationRecord,
 ): Doubt | undefined {
   const calls = record.actions.filter(({ invocation, completion }) => invocation.f === invariant.action && completion?.type === 'ok');
-  const listed = calls.filter((call) => last.ids.has(idOf(call)));
+  const listed = calls.filter((call) => last.ids.has(callId(call)));
   const lack = `has a query whose list stopped growing at ${last.count} rows, and lacks ${missing.length} calls`;
   const control = lastControlOf(lists);
   const controlIndex = control?.query.completion.index ?? Number.POSITIVE_INFINITY;
@@ -199,5 +199,5 @@ function hasStoppedAtFault(
 }
 
 function areLater(calls: readonly Call[], others: readonly Call[]): boolean {
-  return areNewest(calls.map(idOf).map(Number), others.map(idOf));
+  return areNewest(calls.map(callId).map(Number), others.map(callId));
 }

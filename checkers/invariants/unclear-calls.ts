@@ -45,10 +45,10 @@ function redirectedElsewhere(withoutEffect: readonly Call[], withEffect: readonl
 
 /** Many APIs report an error with a 200. */
 function answeredOtherwise(withoutEffect: readonly Call[], withEffect: readonly Call[]): UnclearCalls | undefined {
-  const { usual, calls } = compareAnswers(withoutEffect, withEffect, shapeOf);
+  const { usual, calls } = compareAnswers(withoutEffect, withEffect, formatAnswerShapes);
   const [first] = calls;
   if (first === undefined) return undefined;
-  const shape = shapeOf(first) || `not ${usual}`;
+  const shape = formatAnswerShapes(first) || `not ${usual}`;
   return {
     calls,
     doubt: `lacks the effects of calls whose answer (${shape}) was unlike that of most calls with an effect: ${DESCRIBE_SUCCESS}`,
@@ -56,7 +56,7 @@ function answeredOtherwise(withoutEffect: readonly Call[], withEffect: readonly 
 }
 
 /** Histories of earlier releases have the shapes only in the lines of their steps. */
-function shapeOf({ completion }: Call): string {
+function formatAnswerShapes({ completion }: Call): string {
   const { steps = [], shapes } = completion?.detail ?? {};
   return [...new Set(shapes ?? steps.flatMap((step) => /: (\d+ with [^:]*)$/.exec(step)?.[1] ?? []))].join('; ');
 }

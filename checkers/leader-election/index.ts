@@ -195,7 +195,7 @@ class LeaderElectionSession implements TraceReader {
           : goesOn
             ? `${node} went on although it had heard from the new leader`
             : `${node} did not wait until ${earlier.lead.node} had given way`;
-        const finding = findingOf(earlier, later, forMs);
+        const finding = twoLeadersFinding(earlier, later, forMs);
         return [{ ...finding, message: `${finding.message} ${mistake}.`, node }];
       }),
     );
@@ -224,7 +224,7 @@ class LeaderElectionSession implements TraceReader {
 
 type Overlap = Finding & { readonly evidence: { readonly forMs: number; readonly lasts: boolean } };
 
-function findingOf(first: Leadership, second: Leadership, forMs: number): Overlap {
+function twoLeadersFinding(first: Leadership, second: Leadership, forMs: number): Overlap {
   const earlier = first.lead;
   const later = second.lead;
   const begun = second.epoch === undefined ? 'to lead' : `epoch ${second.epoch}`;

@@ -3,17 +3,17 @@ import type { OperationView } from '../../src/core/index.ts';
 import { type Anomaly, type Json, sameJson } from '../../src/core/index.ts';
 import { type KeyOperations, never } from './key-operations.ts';
 import {
-  countOf,
-  endOf,
+  collectWrittenTexts,
+  countOccurrences,
   isSeenAfter,
   isShownBy,
   isShownIn,
   type LostWrite,
   lastAcknowledged,
+  latestEffectPosition,
   missedBy,
   TEXT_OPERATIONS_MAX,
-  textOf,
-  textsOf,
+  textWrittenBy,
   type ValueOrigins,
 } from './lost-write.ts';
 
@@ -94,7 +94,7 @@ function missedInAll(
   if (last.length > 0) return last.sort((a, b) => operations.complete(b) - operations.complete(a))[0];
   if (typeof value !== 'string' || !operations.hasAppends || operations.count > TEXT_OPERATIONS_MAX) return undefined;
   // A text may also lack an append between others. It was not replaced if all possible texts begin with the same written text.
-  const starts = textsOf(operations, false);
+  const starts = collectWrittenTexts(operations, false);
   const isAppendedTo = ({ state }: { readonly state: unknown }): boolean =>
     typeof state === 'string' && starts.every((start) => state.startsWith(start) === value.startsWith(start));
   if (!states.every(isAppendedTo)) return undefined;
@@ -110,7 +110,7 @@ function isLeftOut(operations: KeyOperations, write: number, value: Json): boole
   const isDelete = operations.valueOf(operations.written[write] as number) === null;
   if (!isDelete || typeof value !== 'string') return !isShownIn(operations, write, value);
   // After a delete, a text consists of appended texts alone.
-  return textsOf(operations, false).some((text) => value.startsWith(text));
+  return collectWrittenTexts(operations, false).some((text) => value.startsWith(text));
 }
 
 /** The last operation before the answer that wrote the value, by the order that was found, otherwise by its argument alone. */
@@ -154,19 +154,19 @@ function originOfText(operations: KeyOperations, { initial }: ValueOrigins, answ
   if (operations.count > TEXT_OPERATIONS_MAX) return undefined;
   const start = operations.valueOf(initial);
   const isMade = (isPart: (write: number) => boolean): boolean =>
-    isMadeOf(text, typeof start === 'string' ? start : '', operations, isPart);
+    isComposedOfWrites(text, typeof start === 'string' ? start : '', operations, isPart);
   const isCalled = (write: number): boolean => operations.invoke(write) < operations.complete(answer);
   if (isMade((write) => isCalled(write) && !operations.isFailed(write))) return undefined;
   if (!isMade(isCalled)) return { kind: isMade(() => true) ? 'from-the-future' : 'out-of-nowhere' };
   for (let each = 0; each < operations.count; each += 1) {
-    if (!operations.isFailed(each) || !text.includes(textOf(operations, each) || text)) continue;
+    if (!operations.isFailed(each) || !text.includes(textWrittenBy(operations, each) || text)) continue;
     if (!isMade((write) => isCalled(write) && write !== each)) return { kind: 'failed-write-seen', wrote: each };
   }
   return { kind: 'failed-write-seen' };
 }
 
 /** Whether the text is the one at the start or one that was written, with appended texts behind it, in any order and number. */
-function isMadeOf(text: string, start: string, operations: KeyOperations, isPart: (write: number) => boolean): boolean {
+function isComposedOfWrites(text: string, start: string, operations: KeyOperations, isPart: (write: number) => boolean): boolean {
   const appended = new Set<string>();
   /** Whether the text up to this position can be produced. */
   const reached = new Uint8Array(text.length + 1);
@@ -174,7 +174,7 @@ function isMadeOf(text: string, start: string, operations: KeyOperations, isPart
   reached[0] = 1;
   if (text.startsWith(start)) reached[start.length] = 1;
   for (let each = 0; each < operations.count; each += 1) {
-    const part = textOf(operations, each);
+    const part = textWrittenBy(operations, each);
     if (part === '' || !text.includes(part) || !isPart(each)) continue;
     if (operations.effect(each) === 'append') appended.add(part);
     else if (text.startsWith(part)) reached[part.length] = 1;
@@ -208,7 +208,7 @@ function seenAgain(operations: KeyOperations, answer: number): Found | undefined
       last !== undefined &&
       isNewer(last) &&
       isLeftOut(operations, last, operations.valueOf(operations.seen[answer] as number)) &&
-      parts.every((write) => endOf(operations, write) > operations.invoke(last))
+      parts.every((write) => latestEffectPosition(operations, write) > operations.invoke(last))
     )
       return { kind: 'value-returned', missed: last, wrote, witness };
   }
@@ -226,20 +226,20 @@ function uniqueWritesIn(operations: KeyOperations, answer: number): number[] {
     return writes.length === 1 ? writes : [];
   }
   if (operations.count > TEXT_OPERATIONS_MAX) return [];
-  const texts = Array.from({ length: operations.count }, (_, each) => textOf(operations, each));
+  const texts = Array.from({ length: operations.count }, (_, each) => textWrittenBy(operations, each));
   return texts
-    .flatMap((part, each) => (countOf(text, part) > 0 && texts.filter((other) => other.includes(part)).length === 1 ? [each] : []))
+    .flatMap((part, each) => (countOccurrences(text, part) > 0 && texts.filter((other) => other.includes(part)).length === 1 ? [each] : []))
     .sort((a, b) => text.indexOf(texts[a] ?? '') - text.indexOf(texts[b] ?? ''));
 }
 
 /** The operation that first saw what the write left. */
 function firstShowing(operations: KeyOperations, write: number): number | undefined {
-  const part = operations.hasAppends ? textOf(operations, write) : '';
+  const part = operations.hasAppends ? textWrittenBy(operations, write) : '';
   let first: number | undefined;
   for (let each = 0; each < operations.count; each += 1) {
     if (!operations.sees(each) || operations.complete(each) < operations.invoke(write)) continue;
     const seen = operations.seen[each] as number;
-    if (part === '' ? seen !== operations.written[write] : countOf(String(operations.valueOf(seen)), part) === 0) continue;
+    if (part === '' ? seen !== operations.written[write] : countOccurrences(String(operations.valueOf(seen)), part) === 0) continue;
     if (first === undefined || operations.complete(each) < operations.complete(first)) first = each;
   }
   return first;
@@ -276,15 +276,15 @@ function whetherStale(operations: KeyOperations, answer: number, missed: number)
 /** An append whose text occurs more often in the answer than it was appended. */
 function appliedTwice({ states }: Evidence, operations: KeyOperations, value: Json): number | undefined {
   if (typeof value !== 'string' || !operations.hasAppends || operations.count > TEXT_OPERATIONS_MAX) return undefined;
-  const appended = textsOf(operations, true);
-  const written = textsOf(operations, false);
+  const appended = collectWrittenTexts(operations, true);
+  const written = collectWrittenTexts(operations, false);
   for (let each = 0; each < operations.count; each += 1) {
     const text = operations.effect(each) === 'append' ? operations.valueOf(operations.written[each] as number) : undefined;
     // A write of a whole text may contain the appended text any number of times.
     if (typeof text !== 'string' || text === '' || written.some((other) => other.includes(text))) continue;
     const appendCount = appended.filter((other) => other === text).length;
-    const most = Math.max(appendCount, ...states.map(({ state }) => (typeof state === 'string' ? countOf(state, text) : 0)));
-    if (countOf(value, text) > most) return each;
+    const most = Math.max(appendCount, ...states.map(({ state }) => (typeof state === 'string' ? countOccurrences(state, text) : 0)));
+    if (countOccurrences(value, text) > most) return each;
   }
   return undefined;
 }

@@ -33,8 +33,8 @@ import {
   type Verdict,
 } from '../../src/core/index.ts';
 import type { HistoryChecker, ReadingLog } from '../recorded/index.ts';
-import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
-import { excerptOf } from './excerpt.ts';
+import { createEventSource, type EventSource, numbered, sourceOfColumns } from './event-source.ts';
+import { excerptHistory } from './excerpt.ts';
 import { asFinding, type ExplainedKey, explainWorst, findingsLimit, worstKeys } from './finding.ts';
 
 /** Names of the models that a history can be checked against. */
@@ -123,7 +123,7 @@ export function checkHistory(events: readonly HistoryEvent[], model: string, opt
 /** `unit`: how findings name an event; by its time if undefined. */
 function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckOptions, unit: 'line' | 'event' | undefined): HistoryCheck {
   const started = performance.now();
-  const checked = checkObjectEvents(model, read, rulesOf(options));
+  const checked = checkObjectEvents(model, read, parsedCheckOptions(options));
   const { lines } = checked.history;
   // Only a violation or a page needs the events again. Events of the nemesis leave empty slots.
   const events: ClientEvent[] = [];
@@ -134,21 +134,24 @@ function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckO
     hasLines ? (lines[position] ?? 0) : unit === 'event' ? (lines[position] ?? 0) - 1 : position;
   const numberOf = (index: number): number => numberAt(all.findIndex((event) => event.index === index));
   const places = { unit: hasLines ? 'line' : 'event', of: numberOf, at: numberAt };
-  const result = asHistoryCheck(checked, { ...sourceOf(events), ...(unit === undefined ? {} : { places }) }, options, started);
+  const result = asHistoryCheck(checked, { ...createEventSource(events), ...(unit === undefined ? {} : { places }) }, options, started);
   if (options.minimize !== true) return result;
   const name = (position: number): string => `${places.unit} ${numberAt(position)}`;
-  return { ...result, ...defined({ minimum: minimumOf(checked.model, events, checked.result, { ...options, spentMs: result.ms }, name) }) };
+  return {
+    ...result,
+    ...defined({ minimum: minimizeWithinBudget(checked.model, events, checked.result, { ...options, spentMs: result.ms }, name) }),
+  };
 }
 
-function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
-  return { ...budgetsOf(options), reserve: mustFitMemory, init: options.init, nil: options.nil };
+function parsedCheckOptions(options: HistoryCheckOptions): ParsedCheckOptions {
+  return { ...searchBudgets(options), reserve: mustFitMemory, init: options.init, nil: options.nil };
 }
 
 function asHistoryCheck(checked: ParsedCheck<unknown>, source: EventSource, options: HistoryCheckOptions, started: number): HistoryCheck {
   const { model, result, operations, warnings, hint } = checked;
   const explained = explainResult(model, result, source, options);
   const ms = roundMs(performance.now() - started);
-  options.onExcerpt?.(excerptOf(source, explained.findings));
+  options.onExcerpt?.(excerptHistory(source, explained.findings));
   return { model: model.name, ...explained, operations, ms, warnings, ...defined({ hint }) };
 }
 
@@ -165,7 +168,7 @@ function configuredModel(given: string | Model, { init, failedCas }: HistoryChec
 }
 
 /** Uses only the rest of the budget, so that the budget limits the whole check. */
-function minimumOf(
+function minimizeWithinBudget(
   model: Model,
   events: readonly ClientEvent[],
   result: CheckResult,
@@ -196,7 +199,7 @@ export function modelNamed(name: string): Model | undefined {
 /** A result of porcupine-wasm, with a finding for each of the worst invalid keys. */
 export type ExplainedResult = Pick<HistoryCheck, 'verdict' | 'reason' | 'partitions' | 'findings'>;
 
-export function budgetsOf({
+export function searchBudgets({
   budgetMs,
   memoryBytes,
   configurations,
@@ -217,8 +220,8 @@ export function explainResult(
   options: ExplainOptions,
   prove?: Prove,
 ): ExplainedResult {
-  const findings = result.verdict === 'invalid' ? findingsOf(model, result, source, options, prove) : [];
-  const reason = reasonOf(result, findings.length);
+  const findings = result.verdict === 'invalid' ? explainInvalidKeys(model, result, source, options, prove) : [];
+  const reason = explainCheckVerdict(result, findings.length);
   return { verdict: result.verdict, ...defined({ reason }), partitions: partitionVerdicts(result), findings };
 }
 
@@ -226,9 +229,9 @@ export function explainResult(
 type Prove = (result: CheckResult, events: readonly ClientEvent[]) => ReadonlyMap<string, SmallestProof>;
 
 /** One finding for each of the worst invalid keys, the worst first. `source` is the history that was checked. */
-function findingsOf(model: Model, result: CheckResult, source: EventSource, options: ExplainOptions, prove?: Prove): Finding[] {
+function explainInvalidKeys(model: Model, result: CheckResult, source: EventSource, options: ExplainOptions, prove?: Prove): Finding[] {
   const keys = worstKeys(model, result, source, options.explainsAll);
-  const explained = keys.flatMap((key, i) => explainWorst(model, key, source, budgetsOf(options), i) ?? []);
+  const explained = keys.flatMap((key, i) => explainWorst(model, key, source, searchBudgets(options), i) ?? []);
   // Proofs must come from the same events as the evidence.
   const partitions = explained.map(({ examined, evidence }) => ({ ...examined.part, evidence }));
   const smallest = prove?.({ ...result, partitions }, eventsFor(explained, source));
@@ -250,7 +253,7 @@ function partitionVerdicts({ partitions }: CheckResult): PartitionVerdict[] {
 }
 
 /** `shown`: the number of invalid keys with a finding. */
-function reasonOf({ verdict, reason, partitions }: CheckResult, shown: number): string | undefined {
+function explainCheckVerdict({ verdict, reason, partitions }: CheckResult, shown: number): string | undefined {
   if (verdict === 'valid') return undefined;
   if (verdict === 'unknown') {
     const more = partitions.filter((part) => part.verdict === 'unknown' && part.reason !== undefined).length - 1;
@@ -275,7 +278,7 @@ export function checkColumns(
   const read = configured.plain === undefined ? undefined : readColumns();
   if (read === undefined) return undefined;
   const started = performance.now();
-  const checked = checkObjectColumns(configured, read, rulesOf(options), log);
+  const checked = checkObjectColumns(configured, read, parsedCheckOptions(options), log);
   if (checked === undefined) return undefined;
   return asHistoryCheck(checked, sourceOfColumns(checked.history), options, started);
 }

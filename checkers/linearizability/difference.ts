@@ -17,7 +17,7 @@ export interface Difference {
 const NAMED_PARTS_MAX = 3;
 
 /** `views`: all operations of the key, including `answer`. Operations on several registers are transactions (`txn`). */
-export function differenceOf(
+export function describeAnswerDifference(
   { name, init }: Pick<Model, 'name' | 'init'>,
   answer: OperationView,
   views: readonly OperationView[],
@@ -27,9 +27,9 @@ export function differenceOf(
   const initial = Array.isArray(init) ? (init as readonly Json[]) : [];
   switch (name) {
     case 'set':
-      return answer.f === 'read' ? joinSentences(history.ofSet(listOf(answer.output), initial)) : undefined;
+      return answer.f === 'read' ? joinSentences(history.ofSet(itemsOrEmpty(answer.output), initial)) : undefined;
     case 'log':
-      return answer.f === 'read' ? joinSentences(history.ofLog(listOf(answer.output), initial)) : undefined;
+      return answer.f === 'read' ? joinSentences(history.ofLog(itemsOrEmpty(answer.output), initial)) : undefined;
     case 'queue':
     case 'stack':
     case 'priority-queue':
@@ -45,7 +45,7 @@ export function differenceOf(
   }
 }
 
-function listOf(value: Json): readonly Json[] {
+function itemsOrEmpty(value: Json): readonly Json[] {
   return Array.isArray(value) ? value : [];
 }
 
@@ -127,7 +127,7 @@ class PartHistory {
 
   /** Whether an operation `f` on this part may have taken effect after `other`. */
   private mayFollow(f: string, part: Json, other: OperationView): boolean {
-    return this.callsOf(f, part).some((call) => this.mayHaveHappened(call) && endOf(call) > other.invoke);
+    return this.callsOf(f, part).some((call) => this.mayHaveHappened(call) && latestEffectIndex(call) > other.invoke);
   }
 
   private missing(part: Json, put: OperationView, done: string): Difference {
@@ -169,7 +169,8 @@ class PartHistory {
       const after = seen[position] ?? null;
       const [late, ...moreLate] = this.callsOf('append', before);
       const [early, ...moreEarly] = this.callsOf('append', after);
-      if (late === undefined || early === undefined || moreLate.length + moreEarly.length > 0 || endOf(early) >= late.invoke) continue;
+      if (late === undefined || early === undefined || moreLate.length + moreEarly.length > 0 || latestEffectIndex(early) >= late.invoke)
+        continue;
       const sentence = `${shown(before)} is before ${shown(after)}, though it was appended later: first ${this.name(early)}, then ${this.name(late)}.`;
       return [{ sentence, cited: [early, late] }];
     }
@@ -217,11 +218,11 @@ class PartHistory {
   }
 
   ofRegisters(initial: Readonly<Record<string, Json>>): Difference[] {
-    return accessesOf(this.answer.output, 'r').flatMap(({ register, value }) => {
+    return filterAccesses(this.answer.output, 'r').flatMap(({ register, value }) => {
       const isWritten = this.views.some(
         (view) =>
           this.mayHaveHappened(view) &&
-          accessesOf(view.input, 'w').some((write) => write.register === register && sameJson(write.value, value)),
+          filterAccesses(view.input, 'w').some((write) => write.register === register && sameJson(write.value, value)),
       );
       if (value === null || isWritten || sameJson(initial[register] ?? null, value)) return [];
       return [{ sentence: `${shown(value)} was never written to ${register}.`, cited: [] }];
@@ -230,13 +231,13 @@ class PartHistory {
 }
 
 /** When the operation ended. An operation with an unknown outcome may take effect at any later time. */
-function endOf({ complete, outcome }: OperationView): number {
+function latestEffectIndex({ complete, outcome }: OperationView): number {
   return outcome === 'ok' && complete !== null ? complete : Number.POSITIVE_INFINITY;
 }
 
-function accessesOf(value: Json, kind: 'r' | 'w'): { readonly register: string; readonly value: Json }[] {
-  return listOf(value).flatMap((access) => {
-    const [as, register, item = null] = listOf(access);
+function filterAccesses(value: Json, kind: 'r' | 'w'): { readonly register: string; readonly value: Json }[] {
+  return itemsOrEmpty(value).flatMap((access) => {
+    const [as, register, item = null] = itemsOrEmpty(access);
     const isKind = as === kind || as === (kind === 'r' ? 'read' : 'write');
     return isKind && register !== undefined ? [{ register: String(register), value: item }] : [];
   });

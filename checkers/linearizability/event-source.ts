@@ -1,7 +1,7 @@
 import { type ColumnHistory, type Evidence, eventAt, eventTypes, hasSeveralLines, nothing, type ParsedEvent } from 'porcupine-wasm';
 import type { Contradiction } from '../../src/core/index.ts';
 import { type ClientEvent, defined, type HistoryEvent, type Json, type OperationView } from '../../src/core/index.ts';
-import { type Places, viewOf } from './operation-view.ts';
+import { type Places, viewOperation } from './operation-view.ts';
 
 const typeOk = eventTypes.indexOf('ok');
 
@@ -37,7 +37,7 @@ interface ValueNumbers {
 }
 
 /** `events` may have empty slots. */
-export function sourceOf(events: readonly ClientEvent[]): EventSource {
+export function createEventSource(events: readonly ClientEvent[]): EventSource {
   const values = new NumberedValues([]);
   const keys = new Map<string, number>();
   const keyNumber = (name: string): number => {
@@ -158,9 +158,9 @@ function asEvent(event: ParsedEvent, index: number): HistoryEvent {
 }
 
 /** `source` is the history to which the indexes in the evidence refer. */
-export function contradictionOf(evidence: Evidence, source: EventSource): Contradiction {
+export function resolveContradiction(evidence: Evidence, source: EventSource): Contradiction {
   const view = ({ invoke, complete }: { invoke: number; complete: number | null }): OperationView =>
-    viewOf(source.event(invoke), complete === null ? undefined : source.event(complete));
+    viewOperation(source.event(invoke), complete === null ? undefined : source.event(complete));
   return {
     operation: view(evidence.operation),
     order: evidence.order.map((step) => ({ ...view(step), state: step.state as Json })),

@@ -5,7 +5,7 @@ import type { EventSource } from './event-source.ts';
 /** Later operations are kept only if a finding names them. */
 export const LEADING_OPERATIONS_MAX = 20_000;
 
-export function excerptOf(source: EventSource, findings: readonly Finding[]): HistoryExcerpt {
+export function excerptHistory(source: EventSource, findings: readonly Finding[]): HistoryExcerpt {
   const named = new Set(findings.flatMap(eventsNamedBy));
   const events: ClientEvent[] = [];
   const places: number[] = [];

@@ -1,11 +1,11 @@
 import type { Model } from 'porcupine-wasm';
 import type { Anomaly, Contradiction, PossibleState } from '../../src/core/index.ts';
 import { type ClientEvent, type Json, type OperationView, pairOperations } from '../../src/core/index.ts';
-import { differenceOf } from './difference.ts';
+import { describeAnswerDifference } from './difference.ts';
 import type { EventSource } from './event-source.ts';
 import type { KeyOperations } from './key-operations.ts';
 import type { ValueOrigins } from './lost-write.ts';
-import { answer, type Moment, named, shown, shownState, subjectOf, viewOf } from './operation-view.ts';
+import { answer, type Moment, modelStateNoun, named, shown, shownState, viewOperation } from './operation-view.ts';
 
 /** How many possible values the message names; the evidence has more. */
 const namedStatesLimit = 3;
@@ -39,7 +39,7 @@ export function explainKey(explained: Explained): { message: string; cited: Oper
   const where = key === '' ? 'The history' : `Key ${shown(key)}`;
   const origin =
     register === undefined
-      ? differenceOf(model, operation, viewsOf(source, key, model), moment)
+      ? describeAnswerDifference(model, operation, viewKeyOperations(source, key, model), moment)
       : (otherKeyPart(anomaly, moment) ?? originOf(contradiction, register, key, moment) ?? failedPart(anomaly, moment));
   const sentences = [
     `${where} is not linearizable.`,
@@ -69,11 +69,11 @@ function momentOf(source: EventSource): Moment {
 }
 
 /** All operations of the key. Several registers form one history, in which a read or a write of one register is shown as a transaction. */
-function viewsOf(source: EventSource, key: string, { partition }: Model): OperationView[] {
+function viewKeyOperations(source: EventSource, key: string, { partition }: Model): OperationView[] {
   const events: ClientEvent[] = [];
   for (let position = 0; position < source.length; position += 1) if (source.process(position) >= 0) events.push(source.event(position));
   return pairOperations(events).flatMap(({ invocation, completion }) => {
-    const view = viewOf(invocation, completion);
+    const view = viewOperation(invocation, completion);
     const own = invocation.key ?? '';
     if (partition === undefined) return own === key ? [view] : [];
     if (view.f === 'txn') return [view];
@@ -97,7 +97,7 @@ function possibleStates({ states, statesComplete, statesOmitted }: Contradiction
   const first = states.slice(0, namedStatesLimit).map((state) => stateWithCause(state, moment, model));
   const more = states.length + statesOmitted - first.length;
   const rest = more === 0 ? '' : more === 1 ? ', or one other value' : `, or one of ${more} other values`;
-  const subject = subjectOf(model);
+  const subject = modelStateNoun(model);
   if (!statesComplete) return `When it was answered ${subject} was something else, for example ${first.join(', or ')}${rest}.`;
   return `When it was answered ${subject} can only have been ${first.join(', or ')}${rest}.`;
 }

@@ -23,11 +23,11 @@ import {
 } from '../../src/core/index.ts';
 import { anomalyOf, isAbout, showsFailedSwap } from './anomaly.ts';
 import type { EventSource } from './event-source.ts';
-import { contradictionOf } from './event-source.ts';
+import { resolveContradiction } from './event-source.ts';
 import { explainKey } from './explain.ts';
 import { isRegister, KeyOperations, NumberMap, never, positionsOfKeys } from './key-operations.ts';
 import { findLostWrite, type LostWrite, missedBy, TEXT_OPERATIONS_MAX, ValueOrigins } from './lost-write.ts';
-import { viewOf } from './operation-view.ts';
+import { viewOperation } from './operation-view.ts';
 import { writeToOtherKey } from './other-key.ts';
 import { completeProof } from './proof.ts';
 
@@ -232,7 +232,7 @@ export function asFinding(
 ): Finding {
   const { part, register } = examined;
   const { key } = part;
-  const contradiction = contradictionOf(evidence, source);
+  const contradiction = resolveContradiction(evidence, source);
   const ofKey: Anomaly =
     register === undefined
       ? { kind: 'unexplained', missed: null, wrote: null, witness: null }
@@ -310,7 +310,7 @@ function examineOperations(
     ];
   });
   const failedCas = (explained?.failedCas ?? []).map(({ invoke, complete }) =>
-    viewOf(history[invoke] as ClientEvent, complete === null ? undefined : history[complete]),
+    viewOperation(history[invoke] as ClientEvent, complete === null ? undefined : history[complete]),
   );
   return { whyNot, failedCas };
 }

@@ -1,7 +1,7 @@
 import { type Model, nothing } from 'porcupine-wasm';
 import { firstIndex, type Json, type OperationView } from '../../src/core/index.ts';
 import type { EventSource } from './event-source.ts';
-import { viewOf } from './operation-view.ts';
+import { viewOperation } from './operation-view.ts';
 
 /** Stands for the completion of an operation that never completed. */
 export const never = 0x7fffffff;
@@ -177,7 +177,7 @@ export class KeyOperations {
 
   view(operation: number): OperationView {
     const complete = this.complete(operation);
-    return viewOf(this.source.event(this.invoke(operation)), complete === never ? undefined : this.source.event(complete));
+    return viewOperation(this.source.event(this.invoke(operation)), complete === never ? undefined : this.source.event(complete));
   }
 }
 

@@ -74,7 +74,8 @@ export class ValueOrigins {
       const value = operations.written[each] as number;
       const known = writers.get(value);
       if (known !== undefined || value === this.initial) this.repeated.add(value);
-      if (known === undefined || endOf(operations, each) >= endOf(operations, known)) writers.set(value, each);
+      if (known === undefined || latestEffectPosition(operations, each) >= latestEffectPosition(operations, known))
+        writers.set(value, each);
     }
     return writers;
   }
@@ -87,7 +88,7 @@ export class ValueOrigins {
     let last = this.writers?.get(value);
     for (let each = 0; this.writers === undefined && each < operations.count; each += 1) {
       if (!operations.writes(each) || isWithoutEffect(operations, each) || !this.mayLeave(each, value)) continue;
-      if (last === undefined || endOf(operations, each) >= endOf(operations, last)) last = each;
+      if (last === undefined || latestEffectPosition(operations, each) >= latestEffectPosition(operations, last)) last = each;
     }
     return last ?? (value === this.initial ? undefined : null);
   }
@@ -113,7 +114,7 @@ function isWithoutEffect(operations: KeyOperations, operation: number): boolean 
 }
 
 /** An operation with an unknown outcome may take effect at any later time. */
-export function endOf(operations: KeyOperations, operation: number): number {
+export function latestEffectPosition(operations: KeyOperations, operation: number): number {
   return operations.isOk(operation) ? operations.complete(operation) : never;
 }
 
@@ -142,7 +143,7 @@ function findLostAtEnd(operations: KeyOperations, values: ValueOrigins, nodes: R
   const wrote = values.lastWriter(value);
   if (missed === undefined || wrote === null) return undefined;
   const called = operations.invoke(missed);
-  if (wrote !== undefined && endOf(operations, wrote) > called) return undefined;
+  if (wrote !== undefined && latestEffectPosition(operations, wrote) > called) return undefined;
   // Finds the last answer with another value. Gives up if a write was acknowledged so late that not every node was read after it.
   let seenLast = operations.complete(missed);
   for (let each = 0; each < operations.count; each += 1) {
@@ -238,7 +239,7 @@ function missedByRival(operations: KeyOperations, values: ValueOrigins, swap: nu
   if (missed === undefined) swaps.set(older, swap);
   if (missed === undefined || !values.isUnique(older)) return undefined;
   const wrote = values.lastWriter(older) ?? undefined;
-  return wrote === undefined || endOf(operations, wrote) < operations.invoke(missed) ? { missed, wrote, older } : undefined;
+  return wrote === undefined || latestEffectPosition(operations, wrote) < operations.invoke(missed) ? { missed, wrote, older } : undefined;
 }
 
 export interface MissedWrite {
@@ -257,7 +258,7 @@ export function missedBy(operations: KeyOperations, values: ValueOrigins, answer
   const missed = lastAcknowledged(operations, operations.invoke(answer));
   const wrote = missed === undefined ? null : values.lastWriter(older);
   if (missed === undefined || wrote === null) return undefined;
-  return wrote === undefined || endOf(operations, wrote) < operations.invoke(missed) ? { missed, wrote, older } : undefined;
+  return wrote === undefined || latestEffectPosition(operations, wrote) < operations.invoke(missed) ? { missed, wrote, older } : undefined;
 }
 
 /** The acknowledged write that is missing in a text, although the text ends with something that was appended later. */
@@ -301,7 +302,7 @@ export function isShownIn(operations: KeyOperations, write: number, value: Json)
   const has = (text: string): boolean => (operations.effect(write) === 'append' ? value.includes(text) : value.startsWith(text));
   if (typeof written !== 'string' || !has(written)) return false;
   // `c1.12` shows the write of `c1.1` only if `2` was appended.
-  return countOf(value, written) > 0 || textsOf(operations, true).some((next) => has(written + next));
+  return countOccurrences(value, written) > 0 || collectWrittenTexts(operations, true).some((next) => has(written + next));
 }
 
 /** Whether another write may have replaced this one before the event `before`, and the text begins with that other write. */
@@ -309,7 +310,8 @@ function isReplacedIn(operations: KeyOperations, write: number, text: string, be
   for (let each = 0; each < operations.count && operations.invoke(each) < before; each += 1) {
     if (each === write || !operations.writes(each) || operations.effect(each) === 'append' || isWithoutEffect(operations, each)) continue;
     const written = operations.valueOf(operations.written[each] as number) ?? '';
-    if (endOf(operations, each) > operations.invoke(write) && typeof written === 'string' && text.startsWith(written)) return true;
+    if (latestEffectPosition(operations, each) > operations.invoke(write) && typeof written === 'string' && text.startsWith(written))
+      return true;
   }
   return false;
 }
@@ -349,23 +351,23 @@ export function isShownBy(operations: KeyOperations, write: number, operation: n
 }
 
 /** The texts that were appended, or those that were written as a whole; without empty texts. */
-export function textsOf(operations: KeyOperations, isAppended: boolean): string[] {
+export function collectWrittenTexts(operations: KeyOperations, isAppended: boolean): string[] {
   const texts: string[] = [];
   for (let each = 0; each < operations.count; each += 1) {
-    const text = textOf(operations, each);
+    const text = textWrittenBy(operations, each);
     if (text !== '' && (operations.effect(each) === 'append') === isAppended) texts.push(text);
   }
   return texts;
 }
 
 /** The text that the operation writes or appends; empty if it writes none. */
-export function textOf(operations: KeyOperations, write: number): string {
+export function textWrittenBy(operations: KeyOperations, write: number): string {
   const text = operations.writes(write) ? operations.valueOf(operations.written[write] as number) : null;
   return typeof text === 'string' ? text : '';
 }
 
 /** Counts `part` only if no letter or digit follows it: `c1.1` does not occur in `c1.12`. */
-export function countOf(text: string, part: string): number {
+export function countOccurrences(text: string, part: string): number {
   if (part === '') return 0;
   let count = 0;
   for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + part.length))

@@ -2,7 +2,7 @@ import { type CheckResult, type Model, minimize, type PartitionResult } from 'po
 import type { OperationView, SmallestProof } from '../../src/core/index.ts';
 import { type ClientEvent, defined, isJsonObject, type Json, type Plan, sameJson, worldNamed } from '../../src/core/index.ts';
 
-export function viewOf(invocation: ClientEvent, completion: ClientEvent | undefined): OperationView {
+export function viewOperation(invocation: ClientEvent, completion: ClientEvent | undefined): OperationView {
   const type = completion?.type;
   return {
     invoke: invocation.index,
@@ -43,7 +43,7 @@ export function answer(operation: OperationView, moment: Moment, model: string):
     case 'read':
       return `${head} read it ${when} and saw ${shown(output)}`;
     case 'append':
-      if (model === 'log') return `${head} appended ${shown(input)} ${when}${offsetOf(operation)}`;
+      if (model === 'log') return `${head} appended ${shown(input)} ${when}${describeAppendResult(operation)}`;
       return `${head} appended ${shown(input)} ${when} and was told that it succeeded, which is only possible on a string`;
     case 'cas': {
       const [expected, next] = Array.isArray(input) ? (input as readonly Json[]) : [];
@@ -65,13 +65,13 @@ export function answer(operation: OperationView, moment: Moment, model: string):
 }
 
 /** The offset of an appended entry, if the log returned one. */
-function offsetOf({ input, output }: OperationView): string {
+function describeAppendResult({ input, output }: OperationView): string {
   const hasOffset = Array.isArray(output) && output.length === 2 && !sameJson(output, input);
   return hasOffset ? ` and was told that it is at offset ${shown(output[0] as Json)}` : ' and was told that it succeeded';
 }
 
 /** The state of the model as the subject of a sentence: `the queue can only have been ...`. */
-export function subjectOf(model: string): string {
+export function modelStateNoun(model: string): string {
   switch (model) {
     case 'set':
     case 'log':
@@ -184,7 +184,7 @@ function smallestProof(
   const { operations, originalOperations, forgotten, complete } = minimum;
   return {
     operations: operations.map((operation) => ({
-      ...viewOf(events[operation.invoke] as ClientEvent, operation.complete === null ? undefined : events[operation.complete]),
+      ...viewOperation(events[operation.invoke] as ClientEvent, operation.complete === null ? undefined : events[operation.complete]),
       weakened: operation.weakened,
     })),
     originalOperations,

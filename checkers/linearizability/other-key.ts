@@ -2,7 +2,7 @@
 import { eventTypes } from 'porcupine-wasm';
 import type { Anomaly, Json, OperationView } from '../../src/core/index.ts';
 import type { EventSource } from './event-source.ts';
-import { viewOf } from './operation-view.ts';
+import { viewOperation } from './operation-view.ts';
 
 const typeInvoke = eventTypes.indexOf('invoke');
 const writesOfValue: readonly string[] = ['put', 'write', 'append'];
@@ -18,7 +18,7 @@ export function writeToOtherKey(answer: OperationView, answeredAt: number, key: 
     if (writtenNumber(position, source) !== number) continue;
     const invocation = source.event(position);
     const completedAt = completionOf(position, source);
-    const write = viewOf(invocation, completedAt === undefined ? undefined : source.event(completedAt));
+    const write = viewOperation(invocation, completedAt === undefined ? undefined : source.event(completedAt));
     if (write.outcome !== 'fail') return { key: invocation.key ?? '', write };
   }
   return undefined;

@@ -23,8 +23,8 @@ import type {
   Plan,
 } from '../../src/core/index.ts';
 import { defined, isClientEvent, worldNamed } from '../../src/core/index.ts';
-import { budgetsOf, type ExplainedResult, explainResult, type HistoryCheckOptions, modelNamed, modelNames } from './check-history.ts';
-import { type EventSource, sourceOf } from './event-source.ts';
+import { type ExplainedResult, explainResult, type HistoryCheckOptions, modelNamed, modelNames, searchBudgets } from './check-history.ts';
+import { createEventSource, type EventSource } from './event-source.ts';
 import { KeyIndex } from './key-index.ts';
 import { smallestProofs } from './operation-view.ts';
 import { RecentCheck } from './recent-check.ts';
@@ -77,9 +77,9 @@ export class LinearizabilitySession implements CheckerSession {
     this.#recent ??= new RecentCheck(model, this.#index);
     const budget = budgetOf(plan, SUSPECT_BUDGET_MS);
     try {
-      for (const key of this.#recent.findSuspects(budgetsOf(budgetOf(plan, EARLY_BUDGET_MS)))) {
+      for (const key of this.#recent.findSuspects(searchBudgets(budgetOf(plan, EARLY_BUDGET_MS)))) {
         const events = this.#index.eventsOf([key]);
-        const [finding] = explainResult(model, check(model, events, budgetsOf(budget)), this.#sourceOf(events), budget).findings;
+        const [finding] = explainResult(model, check(model, events, searchBudgets(budget)), this.#sourceOf(events), budget).findings;
         if (finding !== undefined) return finding;
       }
     } catch (error) {
@@ -117,7 +117,7 @@ export class LinearizabilitySession implements CheckerSession {
   #checkWhole(given: Model): { readonly explained: ExplainedResult; readonly keys: readonly KeyResult[] } {
     const events = this.#history.filter(isClientEvent) as ClientEvent[];
     const model = this.#context.model === 'multi-register' ? withSeparateRegisters(given, events) : given;
-    const result = check(model, events, budgetsOf(budgetOf(this.#context.plan)));
+    const result = check(model, events, searchBudgets(budgetOf(this.#context.plan)));
     return { explained: this.#explain(model, result, events), keys: result.partitions };
   }
 
@@ -128,7 +128,7 @@ export class LinearizabilitySession implements CheckerSession {
     const invalid = [...failedAt].sort(([, a], [, b]) => a - b).map(([key]) => key);
     const [chosen = []] = this.#index.batches(invalid, plan.known === undefined ? this.#batchEvents : Number.POSITIVE_INFINITY);
     const events = this.#index.eventsOf(chosen);
-    const again = check(model, events, budgetsOf(budgetOf(plan)));
+    const again = check(model, events, searchBudgets(budgetOf(plan)));
     const withEvidence = new Map(again.partitions.filter(({ verdict }) => verdict === 'invalid').map((part) => [part.key, part]));
     const partitions = keys.map((part) => withEvidence.get(part.key) ?? part);
     const undecided = keys.find(({ verdict }) => verdict === 'unknown');
@@ -142,7 +142,7 @@ export class LinearizabilitySession implements CheckerSession {
     const batches = this.#index.batches(this.#index.positions.keys(), this.#batchEvents);
     const keys: KeyResult[] = [];
     const failedAt = new Map<string, number>();
-    const budget = new SharedBudget(budgetsOf(budgetOf(this.#context.plan)));
+    const budget = new SharedBudget(searchBudgets(budgetOf(this.#context.plan)));
     for (const batch of batches) {
       const events = this.#index.eventsOf(batch);
       const { partitions } = budget.spend(batch === batches.at(-1), (options) => check(model, events, options));
@@ -164,7 +164,7 @@ export class LinearizabilitySession implements CheckerSession {
 
   /** A write counts as lost only if all nodes have missed it, also those that answered for other keys alone. */
   #sourceOf(events: readonly ClientEvent[]): EventSource {
-    return { ...sourceOf(events), answeringNodes: () => this.#index.answeringNodes };
+    return { ...createEventSource(events), answeringNodes: () => this.#index.answeringNodes };
   }
 
   #asResult({ verdict, reason, findings, partitions }: ExplainedResult, keys: readonly KeyResult[]): CheckerResult {

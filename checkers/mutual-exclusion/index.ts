@@ -148,7 +148,7 @@ class MutualExclusionSession implements TraceReader {
     for (const visit of visits.toSorted((a, b) => a.enter.at - b.enter.at)) {
       const { node } = visit.enter;
       const add = (rule: Rule, title: string, other: TraceEvent): void => {
-        const finding = findingOf(rule, title, [other, visit.enter]);
+        const finding = lockFinding(rule, title, [other, visit.enter]);
         const [first, second] = isEarlier(other, visit.enter) ? [other, visit.enter] : [visit.enter, other];
         // Whoever asked first must let the other one wait.
         const isToBlame = hasTimestamp(first) && hasTimestamp(second) && this.#hasReplied(first.node, second);
@@ -169,7 +169,7 @@ class MutualExclusionSession implements TraceReader {
       const silent = others.filter((other) => !this.#hasReplied(other, visit.enter));
       if (silent.length > 0)
         findings.push({
-          ...findingOf('no-permission', `${node} entered a lock without a reply from ${silent.join(' and ')}`, [visit.enter]),
+          ...lockFinding('no-permission', `${node} entered a lock without a reply from ${silent.join(' and ')}`, [visit.enter]),
           node,
         });
     }
@@ -202,7 +202,7 @@ function isEarlier(a: TraceEvent, b: TraceEvent): boolean {
   return first < second || (first === second && a.node < b.node);
 }
 
-function findingOf(rule: Rule, title: string, events: readonly TraceEvent[]): Finding {
+function lockFinding(rule: Rule, title: string, events: readonly TraceEvent[]): Finding {
   const lock = String(events[0]?.['lock']);
   const requests = events.map(({ node, timestamp }) => `${node}: ${timestamp}`).join(', ');
   const timestamps = events.every(hasTimestamp) ? ` (timestamps of the requests: ${requests})` : '';

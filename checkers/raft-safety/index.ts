@@ -3,7 +3,7 @@ import { declarationWords } from './declaration.ts';
 import { problemIn } from './event-schema.ts';
 import { raftRules } from './rule-names.ts';
 import { RaftSafetySession } from './session.ts';
-import { restartsOf } from './status-check.ts';
+import { restartGuarantees } from './status-check.ts';
 import { readEvent, traceWords } from './trace.ts';
 
 const about: About = {
@@ -35,7 +35,7 @@ export const raftSafety: Checker = {
       found,
       hasOneClock: worldNamed(plan.world).oneClock,
       memoryBytes: plan.limits.checkerMemoryBytes,
-      restarts: () => restartsOf(plan),
+      restarts: () => restartGuarantees(plan),
     }),
   traceFormat: {
     declarations: declarationWords,

@@ -131,8 +131,8 @@ export class Ledger {
 
   /** Keeps the earliest findings by time, even if a run is read node by node, so that live and later checks report the same ones. */
   #keepEarlier(finding: Finding): void {
-    const [latest] = this.#findings.filter(({ rule }) => rule === finding.rule).sort((a, b) => timeOf(b) - timeOf(a));
-    if (latest !== undefined && timeOf(finding) < timeOf(latest)) this.#findings[this.#findings.indexOf(latest)] = finding;
+    const [latest] = this.#findings.filter(({ rule }) => rule === finding.rule).sort((a, b) => violationTime(b) - violationTime(a));
+    if (latest !== undefined && violationTime(finding) < violationTime(latest)) this.#findings[this.#findings.indexOf(latest)] = finding;
   }
 
   /** Records a gap in the trace: from now on no rule can get the verdict `valid`. */
@@ -180,7 +180,7 @@ export class Ledger {
 }
 
 /** The time of a violation: that of the last of the contradicting events. */
-function timeOf({ trace = [] }: Finding): number {
+function violationTime({ trace = [] }: Finding): number {
   return Math.max(...trace.map(({ at = 0 }) => at));
 }
 

@@ -124,7 +124,7 @@ export class NodeView {
     if (event.event === 'send') return this.#promise(event);
     if (event.event !== 'persist' && event.term > this.term) {
       this.term = event.term;
-      this.termLocation = locationOf(event);
+      this.termLocation = pickTraceLocation(event);
       this.leads = undefined;
       this.reachedTerm = Math.max(this.reachedTerm, event.term);
     }
@@ -174,7 +174,7 @@ export class NodeView {
       }
       case 'commit':
         this.commitIndex = Math.max(this.commitIndex ?? 0, event.index);
-        this.commitLocation = locationOf(event);
+        this.commitLocation = pickTraceLocation(event);
         this.lastCommit = { term: event.term, index: event.index };
         return;
       case 'apply':
@@ -218,7 +218,7 @@ export class NodeView {
     const { promises } = this;
     this.leads = event.term;
     if (this.#isAlone) return;
-    const location = locationOf(event);
+    const location = pickTraceLocation(event);
     if (event.term > promises.term) {
       promises.term = event.term;
       promises.termLocation = location;
@@ -247,7 +247,7 @@ export class NodeView {
     if (this.log !== undefined && lacks(this.log, snapshot)) this.log = snapshot;
     this.snapshot = snapshot;
     this.commitIndex = Math.max(this.commitIndex ?? 0, index);
-    this.commitLocation = locationOf(event);
+    this.commitLocation = pickTraceLocation(event);
     this.lastCommit = { term: event.term, index };
     this.appliedIndex = index;
   }
@@ -259,21 +259,23 @@ export class NodeView {
     if (!acknowledges && !isVote(event, this.#declaration)) return;
     if (term > promises.term) {
       promises.term = term;
-      promises.termLocation = locationOf(event);
+      promises.termLocation = pickTraceLocation(event);
     }
     if (acknowledges) return this.#acknowledge(event);
     const candidate = event.type === 'vote' ? this.node : event.to;
-    if (!promises.votes.has(term)) promises.votes.set(term, { candidate, location: locationOf(event) });
+    if (!promises.votes.has(term)) promises.votes.set(term, { candidate, location: pickTraceLocation(event) });
   }
 
   #acknowledge(event: Acknowledgement): void {
     const { term, matchIndex: index, to } = event;
     if (term > this.promises.acknowledgedTerm) this.promises.acknowledgedTerm = term;
-    if (this.ackedInTerm?.term !== term || index > this.ackedInTerm.index) this.ackedInTerm = { term, index, location: locationOf(event) };
+    if (this.ackedInTerm?.term !== term || index > this.ackedInTerm.index)
+      this.ackedInTerm = { term, index, location: pickTraceLocation(event) };
     const entry = this.log === undefined ? undefined : entryAt(this.log, index);
     if (entry === undefined) return;
     const { log } = this.promises;
-    if (log === undefined || entry.index > log.last.index) this.promises.log = { last: entry, to, term, location: locationOf(event) };
+    if (log === undefined || entry.index > log.last.index)
+      this.promises.log = { last: entry, to, term, location: pickTraceLocation(event) };
   }
 }
 
@@ -290,7 +292,7 @@ export function isVote(event: Extract<RaftTraceEvent, { event: 'send' }>, { isRe
   return event.type === 'vote-reply' ? event.granted : event.type === 'vote' && isReference;
 }
 
-export function locationOf({ node, boot, seq, at }: TraceLocation): TraceLocation {
+export function pickTraceLocation({ node, boot, seq, at }: TraceLocation): TraceLocation {
   return { node, boot, seq, at };
 }
 

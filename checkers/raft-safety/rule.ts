@@ -73,7 +73,7 @@ const SHOWN_AFTER_INDEX = 2;
 type ShownLog = readonly [name: string, last: Entry | undefined];
 
 /** The log in memory and the durable log of one node. */
-export function logsOf(view: NodeView): ShownLog[] {
+export function memoryAndDiskLogs(view: NodeView): ShownLog[] {
   return [
     [view.node, view.log],
     [`${view.node} on disk`, view.durable.log],

@@ -34,7 +34,7 @@ export interface Restarts {
   readonly pollFactor?: number;
 }
 
-export function restartsOf(plan: Plan): Restarts {
+export function restartGuarantees(plan: Plan): Restarts {
   const { system, aims } = plan;
   const kinds = possibleFaults(plan).map(({ kind }) => kind);
   const ofSystem = [...kinds, ...(aims?.scenarioFaults ?? [])].filter((name) => !isFaultlinesKind(name) && !randomFaults.has(name));

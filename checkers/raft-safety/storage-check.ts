@@ -1,7 +1,7 @@
 import type { TraceEvent } from '../../src/core/index.ts';
 import { describe, type EntryFact, type Facts } from './facts.ts';
 import type { TraceLocation } from './ledger.ts';
-import { locationOf } from './node-view.ts';
+import { pickTraceLocation } from './node-view.ts';
 import type { RuleContext } from './rule.ts';
 import type { RuleName } from './rule-names.ts';
 import { describeLoss, type Position, StoredLog } from './stored-log.ts';
@@ -54,7 +54,7 @@ export class StorageCheck {
       if (event.event !== 'store-open' || event.entries === undefined) this.#log.forget();
       this.#boot = event.boot;
     }
-    const location = locationOf(event);
+    const location = pickTraceLocation(event);
     switch (event.event) {
       case 'store-open':
         return this.#open(event, location, isRestart);

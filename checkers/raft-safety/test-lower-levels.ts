@@ -2,7 +2,7 @@
 
 import { getOrInsert, type NodeId, type NodeLog, type NodeObservation, type TraceEvent, type TraceItem } from '../../src/core/index.ts';
 import type { EntryFact } from './facts.ts';
-import { entriesOf } from './rules/reports.ts';
+import { buildEntryFacts } from './rules/reports.ts';
 import type { StorageBody } from './storage-check.ts';
 import { type DurableRecord, type RaftTraceEvent, readEvent } from './trace.ts';
 
@@ -20,7 +20,9 @@ export function storageTrace(items: readonly TraceItem[]): TraceItem[] {
     if (record.kind === 'snapshot') return [{ event: 'store-snapshot', index: record.index, term: record.term }];
     if (record.kind === 'truncate') open.splice(0, open.indexOf(record.fromIndex) + 1);
     if (record.kind !== 'entries') return [];
-    return [{ event: 'store-entries', entries: entriesOf(record.firstIndex, record).filter(({ index }) => index < Math.min(...open)) }];
+    return [
+      { event: 'store-entries', entries: buildEntryFacts(record.firstIndex, record).filter(({ index }) => index < Math.min(...open)) },
+    ];
   };
   const ofEvent = (event: RaftTraceEvent): StorageBody[] => {
     const open = getOrInsert(truncations, event.node, () => []);
@@ -35,7 +37,7 @@ export function storageTrace(items: readonly TraceItem[]): TraceItem[] {
     if (event.event !== 'boot') return [];
     open.length = 0;
     const { term, votedFor, lastIndex, snapshot = null } = event;
-    const entries = entriesOf(lastIndex - event.terms.length + 1, event);
+    const entries = buildEntryFacts(lastIndex - event.terms.length + 1, event);
     return [
       { event: 'store-open', term, votedFor, entries, snapshot: snapshot && { index: snapshot.index, term: snapshot.term } },
       ...(snapshot === null ? [] : [{ event: 'state-restore', index: snapshot.index, stateHash: snapshot.stateHash } as const]),
@@ -78,7 +80,7 @@ export function statuses(items: readonly TraceItem[], intervalMs: number): NodeO
       atMs = (Math.floor(event.at / intervalMs) + 1) * intervalMs;
     }
     if (event.event === 'boot') {
-      const entries = entriesOf(event.lastIndex - event.terms.length + 1, event);
+      const entries = buildEntryFacts(event.lastIndex - event.terms.length + 1, event);
       nodes.set(event.node, { boot: event.boot, epoch: 0, leads: false, committed: 0, state: undefined, entries, isActive: true });
     }
     const known = nodes.get(event.node);
@@ -97,7 +99,7 @@ function follow(known: NodeState, event: RaftTraceEvent): void {
   if (event.event === 'commit' || event.event === 'install') known.committed = event.index;
   if ((event.event === 'apply' || event.event === 'install') && event.stateHash !== null)
     known.state = { index: event.index, hash: event.stateHash };
-  if (event.event === 'append') known.entries.push(...entriesOf(event.firstIndex, event));
+  if (event.event === 'append') known.entries.push(...buildEntryFacts(event.firstIndex, event));
   if (event.event === 'truncate') known.entries = known.entries.filter(({ index }) => index < event.fromIndex);
   if (event.event !== 'install' && event.event !== 'compact') return;
   const continues = known.entries.some(({ index, digest }) => index === event.index && digest === event.hash);

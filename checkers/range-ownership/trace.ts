@@ -54,7 +54,7 @@ export class RangeTrace {
     if (name === 'lead') getOrInsert(this.elections, String(event['group']), () => []).push(event.at);
     if (!Object.hasOwn(fieldsOf, name)) return true;
     const fields = { group: 'string', config: 'number', index: 'number', ...fieldsOf[name as keyof typeof fieldsOf] };
-    if (!Object.entries(fields).every(([field, type]) => typeOf(event[field]) === type)) return false;
+    if (!Object.entries(fields).every(([field, type]) => jsonTypeName(event[field]) === type)) return false;
     const { group, config, index, key, source, target, ranges } = event as Step;
     if (name === 'range-owners') {
       if (!isRanges(ranges)) return false;
@@ -111,7 +111,7 @@ export class RangeTrace {
   }
 }
 
-function typeOf(value: Json | undefined): string {
+function jsonTypeName(value: Json | undefined): string {
   return Array.isArray(value) ? 'list' : typeof value;
 }
 

@@ -266,7 +266,7 @@ export class Anomalies {
     const at = this.found.findIndex(({ rule, order }) => rule === anomaly.rule && order === anomaly.order);
     const known = this.found[at];
     if (known === undefined) this.found.push(anomaly);
-    else if (known.presumesCommit === anomaly.presumesCommit ? lengthOf(anomaly) < lengthOf(known) : known.presumesCommit)
+    else if (known.presumesCommit === anomaly.presumesCommit ? countWitnessLinks(anomaly) < countWitnessLinks(known) : known.presumesCommit)
       this.found[at] = anomaly;
   }
 
@@ -280,12 +280,12 @@ export class Anomalies {
 
   /** The worst first: those of the data alone, and then those that need an order. */
   sorted(): Anomaly[] {
-    return [...this.found].sort((a, b) => rankOf(a) - rankOf(b));
+    return [...this.found].sort((a, b) => anomalyRank(a) - anomalyRank(b));
   }
 }
 
 /** A register's versions are cyclic only by inference. A cycle of transactions explains the same more directly, so it comes first. */
-export function rankOf({ rule, order }: Pick<Anomaly, 'rule' | 'order'>): number {
+export function anomalyRank({ rule, order }: Pick<Anomaly, 'rule' | 'order'>): number {
   const place = rule === 'cyclic-versions' && order !== 'data' ? rules.length : rules.indexOf(rule);
   return orders.indexOf(order) * (rules.length + 1) + place;
 }
@@ -302,6 +302,6 @@ export function withoutRepetitions(sorted: readonly Anomaly[]): Anomaly[] {
   return sorted.filter((anomaly, i) => (single === -1 || i < single || !special.includes(anomaly.rule)) && !isRepeated(anomaly, i));
 }
 
-function lengthOf({ links = [] }: Witness): number {
+function countWitnessLinks({ links = [] }: Witness): number {
   return links.length;
 }

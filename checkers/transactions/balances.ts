@@ -29,7 +29,8 @@ const DRIFT = 1e-11;
 /** Reads `{account: balance}`, rows `[account, balance]` or `{id, balance}`, or a list of balances. Undefined for anything else. */
 export function balancesOf(value: unknown): Balances | undefined {
   if (typeof value !== 'object') return undefined;
-  const rows = Array.isArray(value) && value.some((item) => typeof item === 'object' && item !== null) ? value.map(rowOf) : undefined;
+  const rows =
+    Array.isArray(value) && value.some((item) => typeof item === 'object' && item !== null) ? value.map(parseBalanceRow) : undefined;
   const accounts = rows?.map(([account]) => (typeof account === 'string' ? account : JSON.stringify(account))) ?? Object.keys(value ?? {});
   const amounts: readonly unknown[] = rows?.map(([, amount]) => amount) ?? Object.values(value ?? {});
   return amounts.every(isAmount) ? { accounts, amounts } : undefined;
@@ -41,7 +42,7 @@ export function isListOfBalances(value: unknown): boolean {
 }
 
 /** Empty if the item is no row. */
-function rowOf(item: unknown): readonly unknown[] {
+function parseBalanceRow(item: unknown): readonly unknown[] {
   if (!isJsonObject(item)) return Array.isArray(item) && item.length === 2 ? item : [];
   // Clojure's JDBC library puts the table before a column: `accounts/id`.
   const plain = (name: string): string => name.toLowerCase().replace(/^.*\/|[^a-z]/g, '');
@@ -56,7 +57,7 @@ function isAmount(value: unknown): value is Amount | null {
 }
 
 export function isNegative(amount: Amount): boolean {
-  return typeof amount === 'number' ? amount < 0 : sumOf([amount]).units < 0n;
+  return typeof amount === 'number' ? amount < 0 : sumAmounts([amount]).units < 0n;
 }
 
 export function isPositive({ units }: Sum): boolean {
@@ -64,7 +65,7 @@ export function isPositive({ units }: Sum): boolean {
 }
 
 /** A number counts as the shortest decimal that denotes it, which is what its writer wrote. */
-export function sumOf(amounts: readonly Amount[]): Sum {
+export function sumAmounts(amounts: readonly Amount[]): Sum {
   let small = 0;
   let units = 0n;
   let scale = 0;
@@ -94,7 +95,7 @@ export function compareSums(a: Sum, b: Sum): { readonly order: number; readonly 
   return { order: Math.sign(Number(units)), mayBeRounding: rounding > 0 && Math.abs(Number(`${units}e-${scale}`)) <= rounding };
 }
 
-export function textOf({ units, scale }: Sum): string {
+export function formatSum({ units, scale }: Sum): string {
   const digits = String(units < 0n ? -units : units).padStart(scale + 1, '0');
   const fraction = digits.slice(digits.length - scale).replace(/0+$/, '');
   return `${units < 0n ? '-' : ''}${digits.slice(0, digits.length - scale)}${fraction === '' ? '' : `.${fraction}`}`;

@@ -17,12 +17,12 @@ import {
   type Balances,
   balancesOf,
   compareSums,
+  formatSum,
   isListOfBalances,
   isNegative,
   isPositive,
   type Sum,
-  sumOf,
-  textOf,
+  sumAmounts,
 } from './balances.ts';
 import type { TransactionFinding } from './explain.ts';
 import { excerpt, RuleError, type TransactionEvent } from './history.ts';
@@ -224,16 +224,16 @@ export class Bank {
     if (amounts.includes(null)) return this.note('wrong-accounts', view, 'an account without a balance');
     const listed = new Set(accounts);
     if (listed.size < accounts.length) return this.note('wrong-accounts', view, 'an account twice');
-    const total = sumOf(amounts as readonly Amount[]);
+    const total = sumAmounts(amounts as readonly Amount[]);
     const first = getOrInsert(this.firstReads, bank, () => ({ view: view(), accounts: listed, total, balances }));
-    this.haveReadsDiffered ||= this.transfers.ok === 0 && rowsOf(balances) !== rowsOf(first.balances);
+    this.haveReadsDiffered ||= this.transfers.ok === 0 && serializeBalances(balances) !== serializeBalances(first.balances);
     if (listed.size !== first.accounts.size || accounts.some((account) => !first.accounts.has(account)))
       return this.note('wrong-accounts', view, `the accounts ${excerpt(accounts)}, but ${first.view.name} read others`, first.view);
     const expected = options.total ?? first.total;
     const { order, mayBeRounding } = compareSums(total, expected);
     if (order !== 0) {
       const other = options.total === undefined ? `, but ${first.view.name} read` : ' instead of';
-      const what = `a total of ${textOf(total)}${other} ${textOf(expected)}`;
+      const what = `a total of ${formatSum(total)}${other} ${formatSum(expected)}`;
       if (mayBeRounding) this.rounded ??= `${view().name} read ${what}`;
       else this.noteTotal(total, view, what, options.total === undefined ? [first.view] : []);
     }
@@ -242,7 +242,7 @@ export class Bank {
       this.note(
         'negative-balance',
         view,
-        `a balance of ${textOf(sumOf([amounts[overdrawn] ?? 0]))} in account ${excerpt(accounts[overdrawn])}`,
+        `a balance of ${formatSum(sumAmounts([amounts[overdrawn] ?? 0]))} in account ${excerpt(accounts[overdrawn])}`,
       );
   }
 
@@ -266,7 +266,7 @@ export class Bank {
     const { count, views, sentence } = found;
     const { totals } = this;
     const range =
-      rule === 'wrong-total' && totals !== undefined ? `, with totals from ${textOf(totals.least)} to ${textOf(totals.most)}` : '';
+      rule === 'wrong-total' && totals !== undefined ? `, with totals from ${formatSum(totals.least)} to ${formatSum(totals.most)}` : '';
     const conclusion = count === 1 ? sentence : `${sentence} In all, ${count} of ${this.counts.reads} reads are wrong in this way${range}.`;
     return {
       rule,
@@ -279,7 +279,7 @@ export class Bank {
   }
 }
 
-function rowsOf({ accounts, amounts }: Balances): string {
+function serializeBalances({ accounts, amounts }: Balances): string {
   return JSON.stringify(accounts.map((account, i) => [account, amounts[i]]).sort());
 }
 
@@ -291,6 +291,6 @@ export function accountsOf(init: Json): readonly string[] {
 /** `init`: the total, or balances in any form of a read. */
 export function totalOf(init: Json): Sum {
   const { amounts = [null] } = balancesOf(typeof init === 'object' && init !== null ? init : { total: init }) ?? {};
-  if (!amounts.includes(null)) return sumOf(amounts as readonly Amount[]);
+  if (!amounts.includes(null)) return sumAmounts(amounts as readonly Amount[]);
   throw badInput('bad-init', `expected the total of the bank, or its balances, got ${excerpt(init)}`);
 }

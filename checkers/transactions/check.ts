@@ -5,7 +5,7 @@ import { Anomalies, type Anomaly, forbiddenBy, nameOfAnomaly, withoutRepetitions
 import type { Dependencies } from './causal-past.ts';
 import { NONE } from './columns.ts';
 import { findCycles } from './cycles.ts';
-import { type Explaining, findingOf, type Proof, type TransactionFinding } from './explain.ts';
+import { anomalyFinding, type Explaining, type Proof, type TransactionFinding } from './explain.ts';
 import { addDependency, addTimeEdges, Graph, WR } from './graph.ts';
 import type { TransactionHistory } from './history.ts';
 import { implies, impliesAny, strongest, weakest } from './levels.ts';
@@ -140,7 +140,7 @@ export function conclude(inference: Inference): TransactionCheck {
     notRefuted,
     isComplete: gap === undefined,
     notes: gap === undefined ? notesOf(inference, notRefuted) : [`Not proven: ${gap}.`],
-    findings: forbidden.map((anomaly) => findingOf(inference, anomaly, level, proofFor(inference, anomaly))),
+    findings: forbidden.map((anomaly) => anomalyFinding(inference, anomaly, level, proofFor(inference, anomaly))),
     counts: { transactions: history.size, ...reads.counts },
   };
   if (forbidden.length > 0) return { verdict: 'invalid', reason: `not ${level}: ${names.join(', ')}`, ...result };
@@ -176,7 +176,7 @@ function notesOf({ decisions, undecided }: Inference, notRefuted: readonly Consi
     .map((each) => `The check of ${each} ended early; promise that level to complete it.`);
 }
 
-export function isolationOf({
+export function pickIsolationFields({
   consistency,
   anomalies,
   allowed,

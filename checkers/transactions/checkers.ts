@@ -10,7 +10,7 @@ import {
 } from '../../src/core/index.ts';
 import { anomalyKinds, namesOfRule, type Rule, rules } from './anomalies.ts';
 import { Bank, bankRules, totalOf } from './bank.ts';
-import { conclude, infer, isolationOf } from './check.ts';
+import { conclude, infer, pickIsolationFields } from './check.ts';
 import { NONE } from './columns.ts';
 import { RuleError, type TransactionEvent, TransactionHistory, type TransactionModel } from './history.ts';
 
@@ -30,7 +30,7 @@ export const listAppend: Checker = {
       'Anomalies of predicates, such as phantoms, and those that need equal values or deletions. A rule applies only if the promised [level](../guides/transactions.md#levels) forbids its anomaly.',
     from,
   },
-  ...checkerOf('list-append', rules),
+  ...buildTransactionChecker('list-append', rules),
 };
 
 export const rwRegister: Checker = {
@@ -42,7 +42,7 @@ export const rwRegister: Checker = {
     cannotSee: 'Anomalies that another order of the writes would explain, since a write hides the one before it. Anomalies of predicates.',
     from,
   },
-  ...checkerOf(
+  ...buildTransactionChecker(
     'rw-register',
     rules.filter((rule) => !onlyOfLists.includes(rule)),
   ),
@@ -68,7 +68,7 @@ export const bank: Checker = {
   },
 };
 
-function checkerOf(model: TransactionModel, own: readonly Rule[]): Pick<Checker, 'rules' | 'findingNames' | 'open'> {
+function buildTransactionChecker(model: TransactionModel, own: readonly Rule[]): Pick<Checker, 'rules' | 'findingNames' | 'open'> {
   const describe = (rule: Rule): CheckerRule => ({ holds: anomalyKinds[rule].holds, title: anomalyKinds[rule].title });
   return {
     rules: Object.fromEntries(own.map((rule) => [rule, describe(rule)])),
@@ -84,7 +84,7 @@ function checkerOf(model: TransactionModel, own: readonly Rule[]): Pick<Checker,
         const evaluations = (rule: Rule): number =>
           rule === 'acknowledged-write-lost' && history.finalReadsFrom === NONE ? 0 : counts.committed;
         const ofRules = Object.fromEntries(own.map((rule) => [rule, evaluations(rule)]));
-        return { verdict, ...defined({ reason }), findings, counts: { ...counts, ...ofRules }, data: isolationOf(checked) };
+        return { verdict, ...defined({ reason }), findings, counts: { ...counts, ...ofRules }, data: pickIsolationFields(checked) };
       });
     },
   };

@@ -9,7 +9,7 @@ import type {
   TransactionsEvidence,
   TransactionView,
 } from '../../src/core/index.ts';
-import { type Anomaly, anomalyKinds, forbiddenBy, nameOfAnomaly, rankOf } from './anomalies.ts';
+import { type Anomaly, anomalyKinds, anomalyRank, forbiddenBy, nameOfAnomaly } from './anomalies.ts';
 import { NONE } from './columns.ts';
 import { ANY_RW, ANY_WW, type Link, PROCESS, WR } from './graph.ts';
 import { outcomes, type TransactionHistory } from './history.ts';
@@ -43,7 +43,7 @@ export interface Proof {
   readonly premises: readonly number[];
 }
 
-export function findingOf(explaining: Explaining, anomaly: Anomaly, level: ConsistencyLevel, whole: Proof): TransactionFinding {
+export function anomalyFinding(explaining: Explaining, anomaly: Anomaly, level: ConsistencyLevel, whole: Proof): TransactionFinding {
   const { rule, order } = anomaly;
   const kind = anomalyKinds[rule];
   const commonName = order === 'data' ? kind.commonName : (kind.commonNameWithOrder ?? kind.commonName);
@@ -64,7 +64,7 @@ export function findingOf(explaining: Explaining, anomaly: Anomaly, level: Consi
     rule,
     title: `${kind.title} (${names})`,
     message: `${names}: ${what} ${verdict}`,
-    about: { title: kind.title, rank: rankOf(anomaly) + 1 },
+    about: { title: kind.title, rank: anomalyRank(anomaly) + 1 },
     events: events.filter((index) => index >= 0),
     evidence,
   };
@@ -105,12 +105,12 @@ function viewOfProof(
     return { transaction: position, step: step === NONE ? null : (shown[position]?.indexOf(step) ?? null) };
   };
   const edgeOf = (link: Link): DependencyView => ({
-    kind: kindOf(link),
+    kind: dependencyKind(link),
     from: endOf(link.from, link.fromStep),
     to: endOf(link.to, link.toStep),
-    sentence: link.sentence ?? sentenceOf(explaining, link),
+    sentence: link.sentence ?? explainDependency(explaining, link),
   });
-  const views = transactions.map((transaction, i) => viewOf(explaining, transaction, shown[i] ?? [], cited));
+  const views = transactions.map((transaction, i) => viewTransaction(explaining, transaction, shown[i] ?? [], cited));
   if (cases !== undefined) {
     const writeOf = (step: number): DependencyView['from'] => endOf(history.steps.transaction.get(step), step);
     const omitted = (anomaly.cases?.length ?? 0) - cases.length;
@@ -142,7 +142,12 @@ function viewOfProof(
   };
 }
 
-function viewOf({ history, words }: Analysis, transaction: number, shown: readonly number[], cited: ReadonlySet<number>): TransactionView {
+function viewTransaction(
+  { history, words }: Analysis,
+  transaction: number,
+  shown: readonly number[],
+  cited: ReadonlySet<number>,
+): TransactionView {
   const { events, transactions } = history;
   const invocation = transactions.invocation.get(transaction);
   const completion = transactions.completion.get(transaction);
@@ -176,15 +181,15 @@ export function stepAsJson(history: TransactionHistory, step: number, keeps = (_
   return ['r', key, model === 'list-append' ? values : (values[0] ?? null)];
 }
 
-function kindOf({ kind }: Link): DependencyView['kind'] {
+function dependencyKind({ kind }: Link): DependencyView['kind'] {
   if ((kind & ANY_WW) !== 0) return 'ww';
   if ((kind & ANY_RW) !== 0) return 'rw';
   return kind === WR ? 'wr' : kind === PROCESS ? 'process' : 'realtime';
 }
 
-function sentenceOf({ history, words, registers }: Explaining, link: Link): string {
+function explainDependency({ history, words, registers }: Explaining, link: Link): string {
   const { from, to, fromStep, toStep } = link;
-  const kind = kindOf(link);
+  const kind = dependencyKind(link);
   switch (kind) {
     case 'ww': {
       const version = history.elements.version.get(history.steps.element.get(toStep));

@@ -12,7 +12,7 @@ import {
 } from '../../src/core/index.ts';
 import { checkSource, type HistoryChecker, type HistoryOptions, RefusedEvent, type Session, sessionChecker } from '../recorded/index.ts';
 import { accountsOf, Bank, bankVocabulary, totalOf } from './bank.ts';
-import { conclude, type Inference, type Isolation, infer, isolationOf, type SearchOptions } from './check.ts';
+import { conclude, type Inference, type Isolation, infer, pickIsolationFields, type SearchOptions } from './check.ts';
 import { NONE } from './columns.ts';
 import type { TransactionFinding } from './explain.ts';
 import { excerpt, RuleError, type TransactionEvent, TransactionHistory } from './history.ts';
@@ -138,9 +138,16 @@ function transactionSession(options: TransactionOptions, level: Isolation['consi
       const { verdict, reason, findings } = checked;
       const doubt = verdict === 'valid' ? whyNoWriteTested(inference) : undefined;
       if (doubt !== undefined)
-        return { verdict: 'unknown', reason: doubt, operations: history.size, ...isolationOf(checked), notRefuted: [], findings };
+        return { verdict: 'unknown', reason: doubt, operations: history.size, ...pickIsolationFields(checked), notRefuted: [], findings };
       const minimum = options.minimize === true ? minimize(inference, limits.budgetMs ?? MINIMIZE_MS) : undefined;
-      return { verdict, ...defined({ reason }), operations: history.size, ...isolationOf(checked), findings, ...defined({ minimum }) };
+      return {
+        verdict,
+        ...defined({ reason }),
+        operations: history.size,
+        ...pickIsolationFields(checked),
+        findings,
+        ...defined({ minimum }),
+      };
     },
   };
 }
@@ -170,7 +177,7 @@ function refusing(add: Session<Checked>['add']): Session<Checked>['add'] {
   };
 }
 
-function stepsOf({ process, value }: TransactionEvent): unknown[][] {
+function recordedSteps({ process, value }: TransactionEvent): unknown[][] {
   return typeof process === 'number' && Array.isArray(value) ? value.filter((step) => Array.isArray(step)) : [];
 }
 
@@ -198,13 +205,13 @@ function withoutNilReads({ events, lines }: Located): Located {
 
 /** If a history has only reads: for each value that was read, a write of unknown outcome that began before everything else. */
 function withImpliedWrites({ events, lines }: Located): Located {
-  if (events.some((event) => stepsOf(event).some(([f]) => f === 'w' || f === 'write'))) return { events, lines };
+  if (events.some((event) => recordedSteps(event).some(([f]) => f === 'w' || f === 'write'))) return { events, lines };
   const writes = new Map<string, ParsedEvent>();
   const keys = new Map<number | string, string | undefined>();
   for (const event of events) {
     if (event.type === 'invoke') keys.set(event.process, event.key);
     const key = keys.get(event.process);
-    for (const [, register, value = null] of event.type === 'ok' ? stepsOf(event) : []) {
+    for (const [, register, value = null] of event.type === 'ok' ? recordedSteps(event) : []) {
       const name = JSON.stringify([key, register, value]);
       const number = -1 - writes.size;
       if (value === null || writes.has(name)) continue;

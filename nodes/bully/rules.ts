@@ -86,6 +86,6 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
 ];
 
 /** The rules of a node, with this bug planted if one is given. */
-export function rulesOf(bug?: string): Rules {
+export function bullyRules(bug?: string): Rules {
   return withBug(correctRules, plantedBugs, bug);
 }

@@ -12,7 +12,7 @@ import {
 } from '../../src/core/index.ts';
 import { defineSystem, error, httpClient, ok } from '../../src/system/index.ts';
 import { type BullyConfig, BullyNode } from './node.ts';
-import { plantedBugs, rulesOf } from './rules.ts';
+import { bullyRules, plantedBugs } from './rules.ts';
 
 const whoLeads: Workload = {
   name: 'who-leads',
@@ -60,7 +60,7 @@ export const bully: System = defineSystem(
   {
     name: 'bully',
     description: 'Leader election by the bully algorithm. It survives crashes; with lost messages or long pauses, two nodes may lead.',
-    protocol: { create: (env, { config, variant }) => new BullyNode(env, readConfig(config), rulesOf(variant)) },
+    protocol: { create: (env, { config, variant }) => new BullyNode(env, readConfig(config), bullyRules(variant)) },
     messageTypes: ['election', 'answer', 'coordinator'],
     config: defaultConfig,
     client: httpClient({

@@ -2,7 +2,7 @@ import { isJsonObject, type Json, type NodeId, type System, settingsReader, type
 import { defineSystem, error, httpClient, ok } from '../../src/system/index.ts';
 import { type DetectorConfig, detectors, noticesWithinMs } from './detector.ts';
 import { WatchingNode } from './node.ts';
-import { plantedBugs, rulesOf } from './rules.ts';
+import { failureDetectorRules, plantedBugs } from './rules.ts';
 
 const whoIsDead: Workload = {
   name: 'who-is-dead',
@@ -38,7 +38,7 @@ export const failureDetector: System = defineSystem(
   {
     name: 'failure-detector',
     description: 'Nodes that watch each other, by a fixed timeout, phi-accrual or SWIM, and say which of them have probably crashed.',
-    protocol: { create: (env, { config, variant }) => new WatchingNode(env, readConfig(config), rulesOf(variant)) },
+    protocol: { create: (env, { config, variant }) => new WatchingNode(env, readConfig(config), failureDetectorRules(variant)) },
     messageTypes: ['heartbeat', 'ping', 'ack'],
     config: defaultConfig,
     client: httpClient({

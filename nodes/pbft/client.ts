@@ -61,11 +61,11 @@ export function createQuorumClient(context: ClientContext): Client {
     for (const node of nodes)
       send(node, request, (reply) => {
         if (question !== questions) return;
-        const failure = failureOf(reply);
+        const failure = replyFailure(reply);
         if (failure !== undefined) failures.push(failure);
         else if (reply.ok) {
           answers.push(reply.response);
-          const same = answers.filter((answer) => contentOf(answer) === contentOf(reply.response));
+          const same = answers.filter((answer) => comparableContent(answer) === comparableContent(reply.response));
           if (same.length >= needed) return finish(reply.response);
         }
         if (answers.length + failures.length < nodes.length) return;
@@ -109,13 +109,13 @@ export function createQuorumClient(context: ClientContext): Client {
 }
 
 /** Why the replica did not answer. A replica that cannot execute requests now says nothing about their answers. */
-function failureOf(reply: Reply): string | undefined {
+function replyFailure(reply: Reply): string | undefined {
   if (!reply.ok) return reply.error;
   return reply.response.status === 503 ? 'unavailable' : undefined;
 }
 
 /** What correct replicas agree on. The index is left out: a repeated request may have another one. */
-function contentOf({ status, body }: Response): string {
+function comparableContent({ status, body }: Response): string {
   const { value, error, seen } = isJsonObject(body) ? body : {};
   return JSON.stringify([status, value, error, seen]);
 }

@@ -205,7 +205,7 @@ function isMessage(value: unknown): value is Message {
 }
 
 /** The client's request in the form in which replicas exchange it. */
-export function requestOf(
+export function buildClientRequest(
   { session, sequence }: Pick<ClientRequest, 'session' | 'sequence'>,
   { method, path, body = null }: Request,
 ): ClientRequest {

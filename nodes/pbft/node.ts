@@ -3,18 +3,18 @@ import { errorResponse, parseRequester } from '../../src/state-machine/index.ts'
 import { ReplicaLog, type Slot, type Vote } from './log.ts';
 import {
   type Batch,
+  buildClientRequest,
   type ClientRequest,
   type Message,
   type NewView,
   type Proposal,
-  requestOf,
   statements,
   type ViewChange,
 } from './messages.ts';
 import { ClientRequests } from './requests.ts';
 import { faultyMax, type PbftConfig, type Rules } from './rules.ts';
 import { ReplicaState } from './state.ts';
-import { type Electorate, isJustified, isProven, keptBatches, newestStable, primaryOf, rememberValid } from './view-change.ts';
+import { type Electorate, isJustified, isProven, keptBatches, newestStable, rememberValid, viewPrimary } from './view-change.ts';
 
 /** Slots that a replica gets at once if it stands still. */
 const HELPED_SLOTS = 8;
@@ -87,7 +87,7 @@ export class PbftNode implements ProtocolNode<Message> {
       if (error !== undefined) return ready(error);
       this.#state.load(this.#log.stable, this.#log.state);
       const { view, isActive, stable } = this.#log;
-      this.#env.trace('boot', { view, isActive, primary: primaryOf(this.#electorate, view), stable: stable.slot });
+      this.#env.trace('boot', { view, isActive, primary: viewPrimary(this.#electorate, view), stable: stable.slot });
       this.#newestAtBoot = Math.max(0, ...this.#log.slots.map(({ number }) => number));
       this.#recallVotes();
       this.#watch();
@@ -123,7 +123,7 @@ export class PbftNode implements ProtocolNode<Message> {
         errorResponse(400, 'bad-request', 'send each request to every replica, with the headers faultline-session and faultline-sequence'),
       );
     if (!this.#rules.ordersReads && request.method === 'GET') return this.#env.reply(id, this.#state.read(request));
-    this.#requests.receive(id, requestOf(by, request));
+    this.#requests.receive(id, buildClientRequest(by, request));
     this.#newRequests();
   }
 
@@ -175,7 +175,7 @@ export class PbftNode implements ProtocolNode<Message> {
     return {
       node: this.#env.node,
       view,
-      primary: primaryOf(this.#electorate, view),
+      primary: viewPrimary(this.#electorate, view),
       isActive,
       executed: this.#state.executed,
       stableCheckpoint: stable.slot,
@@ -188,7 +188,7 @@ export class PbftNode implements ProtocolNode<Message> {
   }
 
   get #isPrimary(): boolean {
-    return this.#log.isActive && primaryOf(this.#electorate, this.#log.view) === this.#env.node;
+    return this.#log.isActive && viewPrimary(this.#electorate, this.#log.view) === this.#env.node;
   }
 
   /** The votes that decide. */
@@ -234,7 +234,7 @@ export class PbftNode implements ProtocolNode<Message> {
   }
 
   #onProposal(from: NodeId, { view, slot: number, digest, signature }: Proposal, requests: Batch): void {
-    if (!this.#takesPart(view) || from !== primaryOf(this.#electorate, view)) return;
+    if (!this.#takesPart(view) || from !== viewPrimary(this.#electorate, view)) return;
     if (!this.#isInWindow(number) || number <= this.#log.begunAfter) return;
     const { digest: digestOf, verify } = this.#electorate.signatures;
     if (digestOf(JSON.stringify(requests)) !== digest || !verify(from, statements.proposal(view, number, digest), signature)) return;
@@ -286,7 +286,7 @@ export class PbftNode implements ProtocolNode<Message> {
 
   #onPrepare(from: NodeId, { view, slot: number, digest, signature }: Proposal): void {
     const slot = this.#slotForVotes(view, number);
-    if (slot === undefined || from === primaryOf(this.#electorate, view)) return;
+    if (slot === undefined || from === viewPrimary(this.#electorate, view)) return;
     if (slot.prepared !== undefined && slot.prepared.view >= view) return;
     if (!this.#electorate.signatures.verify(from, statements.prepare(view, number, digest), signature)) return;
     this.#count(slot.prepares, { node: from, view, digest, signature });
@@ -332,7 +332,7 @@ export class PbftNode implements ProtocolNode<Message> {
       // The proposal is the primary's vote.
       if (prepares.length + 1 < this.#quorum && this.#rules.waitsForPrepares) return;
       this.#log.prepared({ ...proposal, prepares: prepares.map(({ node, signature }) => ({ node, signature })) });
-      const voters = [primaryOf(this.#electorate, view), ...prepares.map(({ node }) => node)];
+      const voters = [viewPrimary(this.#electorate, view), ...prepares.map(({ node }) => node)];
       this.#env.trace('prepared', { view, slot: number, digest: proposal.digest, voters });
       return this.#whenDurable(() => {
         this.#count(slot.commits, { node: this.#env.node, view, digest: proposal.digest, signature: '' });
@@ -425,7 +425,7 @@ export class PbftNode implements ProtocolNode<Message> {
     if (this.#timeout === undefined) this.#wait();
     const changes = reached.filter((change) => change.view === view);
     const isComplete = changes.length >= this.#quorum && changes.some(({ node }) => node === this.#env.node);
-    if (!isComplete || primaryOf(this.#electorate, view) !== this.#env.node) return;
+    if (!isComplete || viewPrimary(this.#electorate, view) !== this.#env.node) return;
     const proposals = keptBatches(this.#electorate, changes).map(({ slot, digest }) => this.#sign(slot, digest));
     this.#enterView({ view, changes, proposals });
   }
@@ -440,7 +440,7 @@ export class PbftNode implements ProtocolNode<Message> {
     const { view, changes, proposals } = proof;
     this.#stopWaiting();
     this.#log.enterView(proof);
-    this.#env.trace('enter', { view, primary: primaryOf(this.#electorate, view) });
+    this.#env.trace('enter', { view, primary: viewPrimary(this.#electorate, view) });
     this.#state.catchUp(newestStable(changes));
     const isPrimary = this.#isPrimary;
     if (isPrimary) this.#whenDurable(() => this.#sendAll({ type: 'new-view', ...proof }));

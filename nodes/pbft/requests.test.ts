@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { Env } from '../../src/runtime/index.ts';
-import { type ClientRequest, type Message, requestOf } from './messages.ts';
+import { buildClientRequest, type ClientRequest, type Message } from './messages.ts';
 import { ClientRequests } from './requests.ts';
 
-const request = (session: string, sequence = 1): ClientRequest => requestOf({ session, sequence }, { method: 'GET', path: '/kv/k' });
+const request = (session: string, sequence = 1): ClientRequest =>
+  buildClientRequest({ session, sequence }, { method: 'GET', path: '/kv/k' });
 
 /** The requests of n1, which needs two of four replicas to believe a request. `executed` are those that its state contains. */
 function open(executed: readonly ClientRequest[] = []) {

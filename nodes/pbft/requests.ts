@@ -68,7 +68,7 @@ export class ClientRequests {
   /** Whether a client has sent all of these requests, for all that this replica knows. */
   areGenuine(requests: Batch): boolean {
     return requests.every((request) => {
-      const waiting = this.#waiting.get(keyOf(request));
+      const waiting = this.#waiting.get(serializeRequest(request));
       return this.#isOver(request) || (waiting !== undefined && this.#isGenuine(waiting));
     });
   }
@@ -87,7 +87,7 @@ export class ClientRequests {
 
   /** A new view has begun: the proposals of earlier views may be lost. */
   proposeAgain(proposed: Batch): void {
-    const keys = new Set(proposed.map(keyOf));
+    const keys = new Set(proposed.map(serializeRequest));
     for (const [key, waiting] of this.#waiting) waiting.isProposed = keys.has(key);
   }
 
@@ -105,7 +105,7 @@ export class ClientRequests {
       waiting.isOld = true;
     }
     for (const waiting of overdue) {
-      const key = keyOf(waiting.request);
+      const key = serializeRequest(waiting.request);
       this.#waiting.delete(key);
       this.#waiting.set(key, waiting);
     }
@@ -119,11 +119,11 @@ export class ClientRequests {
   }
 
   isWaiting(request: ClientRequest): boolean {
-    return this.#waiting.get(keyOf(request))?.request === request;
+    return this.#waiting.get(serializeRequest(request))?.request === request;
   }
 
   executed(request: ClientRequest, response: Response): void {
-    const key = keyOf(request);
+    const key = serializeRequest(request);
     for (const asker of this.#waiting.get(key)?.askers ?? []) this.#env.reply(asker, response);
     this.#waiting.delete(key);
   }
@@ -138,7 +138,7 @@ export class ClientRequests {
 
   /** Undefined if too many requests wait. */
   #find(request: ClientRequest): Waiting | undefined {
-    const key = keyOf(request);
+    const key = serializeRequest(request);
     const known = this.#waiting.get(key);
     if (known !== undefined || this.#waiting.size >= MAX_WAITING) return known;
     const waiting: Waiting = { request, knownBy: new Set(), askers: [], isProposed: false, isOld: false };
@@ -148,6 +148,6 @@ export class ClientRequests {
 }
 
 /** The whole request: a faulty replica may claim another content for the same session and sequence. */
-function keyOf(request: ClientRequest): string {
+function serializeRequest(request: ClientRequest): string {
   return JSON.stringify(request);
 }

@@ -340,6 +340,6 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
 ];
 
 /** The rules of a replica with this bug planted; undefined if there is no such bug. */
-export function rulesOf(bug: string | undefined): Rules | undefined {
+export function pbftRules(bug: string | undefined): Rules | undefined {
   return bug === undefined || plantedBugs.some(({ name }) => name === bug) ? withBug(correctRules, plantedBugs, bug) : undefined;
 }

@@ -16,7 +16,7 @@ import { Liar } from './liar.ts';
 import { messageCodec, messageTypes } from './messages.ts';
 import { PbftNode } from './node.ts';
 import { plans } from './plans.ts';
-import { configError, defaultConfig, plantedBugs, quorumOf, rulesOf } from './rules.ts';
+import { configError, defaultConfig, pbftRules, plantedBugs, quorumOf } from './rules.ts';
 
 const readConfig = settingsReader(defaultConfig, configError);
 
@@ -30,7 +30,7 @@ export const pbft: System = defineSystem(
       codec: messageCodec,
       create(env, { config, variant }) {
         const settings = readConfig(config);
-        const rules = rulesOf(variant);
+        const rules = pbftRules(variant);
         if (rules === undefined) throw badInput('unknown-bug', `expected a bug of pbft, got "${variant}"`);
         return new Liar(env, settings.requestTimeoutMs, (seen) => new PbftNode(seen, settings, rules));
       },

@@ -4,7 +4,7 @@ import { keyedHashes } from '../../src/runtime/signatures.ts';
 import { type Checkpoint, type Message, type NewView, type Prepared, type Signed, statements, type ViewChange } from './messages.ts';
 import { PbftNode } from './node.ts';
 import { correctRules, defaultConfig } from './rules.ts';
-import { type Electorate, isJustified, isProven, keptBatches, primaryOf } from './view-change.ts';
+import { type Electorate, isJustified, isProven, keptBatches, viewPrimary } from './view-change.ts';
 
 const nodes = ['n1', 'n2', 'n3', 'n4'];
 const electorate: Electorate = { nodes, signatures: keyedHashes(1, 'n4'), rules: correctRules, window: 10 };
@@ -13,7 +13,7 @@ const sign = (node: string, text: string): Signed => ({ node, signature: keyedHa
 
 /** A batch that the primary of the view and these backups have voted for. */
 function prepared(view: number, slot: number, digest: string, ...backups: string[]): Prepared {
-  const { signature } = sign(primaryOf(electorate, view), statements.proposal(view, slot, digest));
+  const { signature } = sign(viewPrimary(electorate, view), statements.proposal(view, slot, digest));
   return { view, slot, digest, signature, prepares: backups.map((node) => sign(node, statements.prepare(view, slot, digest))) };
 }
 
@@ -24,7 +24,7 @@ function change(node: string, view: number, certificates: readonly Prepared[], s
 
 function newView(view: number, changes: readonly ViewChange[], digests: readonly string[]): NewView {
   const proposals = digests.map((digest, i) => {
-    const { signature } = sign(primaryOf(electorate, view), statements.proposal(view, i + 1, digest));
+    const { signature } = sign(viewPrimary(electorate, view), statements.proposal(view, i + 1, digest));
     return { view, slot: i + 1, digest, signature };
   });
   return { view, changes, proposals };

@@ -42,7 +42,7 @@ export function rememberValid(signatures: Signatures): Signatures {
 }
 
 /** The only replica that may propose batches in this view. */
-export function primaryOf({ nodes }: Pick<Electorate, 'nodes'>, view: number): NodeId {
+export function viewPrimary({ nodes }: Pick<Electorate, 'nodes'>, view: number): NodeId {
   const primary = nodes[view % nodes.length];
   if (primary === undefined) throw new RangeError('a system without replicas has no primary');
   return primary;
@@ -78,7 +78,7 @@ export function isProven(electorate: Electorate, change: ViewChange): boolean {
 
 function isPrepared(electorate: Electorate, { view, slot, digest, signature, prepares }: Prepared): boolean {
   const { nodes, signatures, rules } = electorate;
-  const primary = primaryOf(electorate, view);
+  const primary = viewPrimary(electorate, view);
   if (!signatures.verify(primary, statements.proposal(view, slot, digest), signature)) return false;
   const backups = signersOf(electorate, prepares, statements.prepare(view, slot, digest));
   backups.delete(primary);
@@ -120,7 +120,7 @@ export function keptBatches(electorate: Electorate, changes: readonly ViewChange
 /** Whether the reports of a quorum justify the proposals, and the primary of the view has signed these. */
 export function isJustified(electorate: Electorate, { view, changes, proposals }: NewView): boolean {
   const { nodes, signatures, rules } = electorate;
-  const primary = primaryOf(electorate, view);
+  const primary = viewPrimary(electorate, view);
   const isSigned = proposals.every(
     ({ slot, digest, signature, view: of }) =>
       of === view && signatures.verify(primary, statements.proposal(view, slot, digest), signature),

@@ -111,7 +111,7 @@ export class CommandLog {
         return;
       case 'entries':
         for (const { view, command } of record.entries) {
-          this.#entries.push({ view, command, size: sizeOf(command) });
+          this.#entries.push({ view, command, size: commandSizeBytes(command) });
           // A node accepts commands of a view only in that view or a later one. So it has entered this view, even without a record of it.
           this.#view = Math.max(this.#view, view);
         }
@@ -135,7 +135,7 @@ function describeAll(records: readonly LogRecord[]): JsonObject[] {
 /** Used only to measure a command. It is empty between calls. */
 const sizes = new ByteWriter();
 
-function sizeOf(command: Command): number {
+function commandSizeBytes(command: Command): number {
   writeCommand(sizes, command);
   const { length } = sizes;
   sizes.drop();

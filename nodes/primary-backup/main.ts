@@ -3,7 +3,7 @@ import { badInput } from '../../src/core/index.ts';
 import { readNodeOptions, runNode, runProgram } from '../../src/runtime/process/index.ts';
 import { messageCodec } from './messages.ts';
 import { PrimaryBackupNode } from './node.ts';
-import { configError, defaultConfig, plantedBugs, readConfig, rulesOf } from './rules.ts';
+import { configError, defaultConfig, plantedBugs, primaryBackupRules, readConfig } from './rules.ts';
 
 const bugs = plantedBugs.map(({ name }) => name).join(', ');
 
@@ -28,7 +28,7 @@ with the name of the primary.`,
     });
     const problem = configError(config);
     if (problem !== undefined) throw badInput('bad-option', problem);
-    const rules = rulesOf(config.replication, bug);
+    const rules = primaryBackupRules(config.replication, bug);
     if (rules === undefined) throw badInput('unknown-bug', `--bug: expected ${bugs}, got '${bug}'`);
     const options = readNodeOptions(values);
     runNode({ system: 'primary-backup', options, codec: messageCodec, create: (env) => new PrimaryBackupNode(env, config, rules) });

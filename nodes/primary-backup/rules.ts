@@ -57,7 +57,7 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
 ];
 
 /** The rules of a node with these settings and this bug planted; undefined if there is no such bug. */
-export function rulesOf(replication: Replication, bug?: string): Rules | undefined {
+export function primaryBackupRules(replication: Replication, bug?: string): Rules | undefined {
   const planted = plantedBugs.find(({ name }) => name === bug);
   if (bug !== undefined && planted === undefined) return undefined;
   return { ...correctRules, ...(replication === 'asynchronous' ? answersFromOneDisk : {}), ...planted?.replaces };

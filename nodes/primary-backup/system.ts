@@ -12,14 +12,14 @@ import {
   settingsReader,
   type TraceEvent,
 } from '../../src/core/index.ts';
-import { clocksOf, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
+import { configuredClockRules, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
 import { createKeyValueClient, keyValueWorkloads } from '../../src/state-machine/index.ts';
 import { defineSystem } from '../../src/system/index.ts';
 import { describeLog, LOG_FILE } from './log.ts';
 import { messageCodec, messageTypes } from './messages.ts';
 import { PrimaryBackupNode } from './node.ts';
 import { plans } from './plans.ts';
-import { configError, defaultConfig, plantedBugs, readConfig, rulesOf } from './rules.ts';
+import { configError, defaultConfig, plantedBugs, primaryBackupRules, readConfig } from './rules.ts';
 
 const checkedConfig = settingsReader(defaultConfig, configError);
 
@@ -53,12 +53,12 @@ const described = defineSystem({
   },
   simulate({ variant, config, ...launch }) {
     const settings = checkedConfig(config);
-    const rules = rulesOf(settings.replication, variant);
+    const rules = primaryBackupRules(settings.replication, variant);
     if (rules === undefined) throw badInput('unknown-bug', `expected a bug of primary-backup, got "${variant}"`);
     return createHost({
       ...launch,
       codec: messageCodec,
-      clocks: clocksOf(config),
+      clocks: configuredClockRules(config),
       create: (env) => new PrimaryBackupNode(env, settings, rules),
     });
   },

@@ -542,7 +542,7 @@ function withReadsDone(command: ClientCommand, read: (key: string) => Json): Cli
 }
 
 /** The rules of a node with this bug planted (the reference rules without one); undefined if there is no such bug. */
-export function rulesOf(bug: string | undefined): Rules | undefined {
+export function raftNodeRules(bug: string | undefined): Rules | undefined {
   if (bug === undefined) return correctRules;
   const planted = plantedBugs.find(({ name }) => name === bug);
   return planted === undefined ? undefined : { ...correctRules, ...planted.replaces };

@@ -14,7 +14,7 @@ export const raftCommands: NonNullable<System['commands']> = {
     description: 'show role, term and log of each node; exit code 0 if all answer',
     async run(context) {
       const { states, failures } = await askAll(context);
-      context.print(context.nodes.map((address) => rowOf(address, states.get(address))));
+      context.print(context.nodes.map((address) => buildStatusRow(address, states.get(address))));
       failIfAny(failures);
     },
   },
@@ -26,7 +26,7 @@ export const raftCommands: NonNullable<System['commands']> = {
       const [address, leader] = await findLeader(context);
       if (leader === node) return context.print({ leader });
       const body = node === undefined ? {} : { to: node };
-      context.print({ leader: fieldOf(await context.ask(address, { method: 'POST', path: '/admin/transfer', body }), 'to') });
+      context.print({ leader: fieldOrNull(await context.ask(address, { method: 'POST', path: '/admin/transfer', body }), 'to') });
     },
   },
   snapshot: {
@@ -45,8 +45,8 @@ export const raftCommands: NonNullable<System['commands']> = {
           const isCurrent = state['appliedIndex'] === state['snapshotIndex'];
           const index = isCurrent
             ? state['appliedIndex']
-            : fieldOf(await context.ask(address, { method: 'POST', path: '/admin/snapshot' }), 'index');
-          rows.push({ node: fieldOf(state, 'node'), snapshot: index ?? null });
+            : fieldOrNull(await context.ask(address, { method: 'POST', path: '/admin/snapshot' }), 'index');
+          rows.push({ node: fieldOrNull(state, 'node'), snapshot: index ?? null });
         } catch (error) {
           missing.push(messageOf(error));
         }
@@ -110,28 +110,28 @@ function failIfAny(failures: readonly string[]): void {
   if (failures.length > 0) throw new Error(failures.join('\n'));
 }
 
-function rowOf(address: string, state: JsonObject | undefined): JsonObject {
+function buildStatusRow(address: string, state: JsonObject | undefined): JsonObject {
   if (state === undefined) return { address, node: null, role: 'no answer' };
-  const of = (field: string): Json => fieldOf(state, field);
+  const of = (field: string): Json => fieldOrNull(state, field);
   return {
     address,
     node: of('node'),
-    role: roleOf(state),
+    role: displayedRole(state),
     term: of('term'),
     leader: of('leader'),
     commit: of('commitIndex'),
     applied: of('appliedIndex'),
-    entries: Number(fieldOf(of('log'), 'entries')) - Number(fieldOf(of('log'), 'first')) + 1,
+    entries: Number(fieldOrNull(of('log'), 'entries')) - Number(fieldOrNull(of('log'), 'first')) + 1,
     snapshot: of('snapshotIndex'),
     keys: of('keys'),
   };
 }
 
 /** A node that does not vote follows the leader, too, or nobody. */
-function roleOf({ node = null, role = null, members = null }: JsonObject): Json {
+function displayedRole({ node = null, role = null, members = null }: JsonObject): Json {
   const isIn = (list: Json): boolean => Array.isArray(list) && list.includes(node);
-  if (role !== 'follower' || isIn(fieldOf(members, 'voters')) || isIn(fieldOf(members, 'formerVoters'))) return role;
-  return isIn(fieldOf(members, 'learners')) ? 'learner' : 'not a member';
+  if (role !== 'follower' || isIn(fieldOrNull(members, 'voters')) || isIn(fieldOrNull(members, 'formerVoters'))) return role;
+  return isIn(fieldOrNull(members, 'learners')) ? 'learner' : 'not a member';
 }
 
 /** The address and the name of the leader in the newest term. A leader that was replaced may not know it yet. */
@@ -163,7 +163,7 @@ async function changeMembers(context: CommandContext, change: (members: Members,
 }
 
 function namesIn(members: Json, field: keyof Members): NodeId[] {
-  const names = fieldOf(members, field);
+  const names = fieldOrNull(members, field);
   if (!Array.isArray(names)) throw new Error(`expected the members to have a list of ${field}, got ${JSON.stringify(members)}`);
   return names.map(String);
 }
@@ -172,6 +172,6 @@ function without(nodes: readonly NodeId[], node: NodeId): NodeId[] {
   return nodes.filter((each) => each !== node);
 }
 
-function fieldOf(value: Json | undefined, field: string): Json {
+function fieldOrNull(value: Json | undefined, field: string): Json {
   return isJsonObject(value) ? (value[field] ?? null) : null;
 }

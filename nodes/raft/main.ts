@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { badInput } from '../../src/core/index.ts';
 import { readNodeOptions, runNode, runProgram } from '../../src/runtime/process/index.ts';
-import { plantedBugs, rulesOf } from './bugs.ts';
+import { plantedBugs, raftNodeRules } from './bugs.ts';
 import { configError, defaultRaftConfig, type RaftConfig } from './config.ts';
 import { messageCodec } from './messages.ts';
 import { RaftNode } from './node.ts';
@@ -59,7 +59,7 @@ transaction can do the same with the value of the lock: {"key": "KEY", "value": 
 
 Members, leadership and snapshots of running nodes: faultline raft --help`,
   start(values) {
-    const rules = rulesOf(values.bug);
+    const rules = raftNodeRules(values.bug);
     if (rules === undefined) throw badInput('unknown-bug', `--bug: expected ${bugs}, got '${values.bug}'`);
     const config = readConfig(values);
     const options = readNodeOptions(values);

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { checkTrace } from '../../checkers/raft-safety/test-scenario-cluster.ts';
 import { drawInteger, drawItem, drawUnit, type Json, type Response, type TraceEvent } from '../../src/core/index.ts';
 import type { StateMachine } from '../../src/state-machine/index.ts';
-import { rulesOf } from './bugs.ts';
+import { raftNodeRules } from './bugs.ts';
 import type { Members } from './members.ts';
 import { correctRules, type Rules } from './rules.ts';
 import { TestWorld } from './test-world.ts';
@@ -415,8 +415,8 @@ describe('under random faults', () => {
 
   it.each<[string, Partial<Rules>]>([
     ['a voter that votes for everybody', { mayGrantVote: () => true }],
-    ['a follower that truncates on every append', rulesOf('truncate-on-every-append') ?? {}],
-    ['a node that acknowledges before fsync', rulesOf('ack-before-fsync') ?? {}],
+    ['a follower that truncates on every append', raftNodeRules('truncate-on-every-append') ?? {}],
+    ['a node that acknowledges before fsync', raftNodeRules('ack-before-fsync') ?? {}],
   ])('the same test finds %s', (_, wrong) => {
     const found = Array.from({ length: 30 }, (_, i) => i + 1).some((seed) => {
       const { world, acknowledged } = storm(seed, { ...correctRules, ...wrong });

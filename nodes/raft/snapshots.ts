@@ -125,7 +125,7 @@ export class Snapshots {
   read(snapshot: Snapshot, part: number, done: (bytes: Uint8Array | undefined) => void): void {
     const file = partFile(snapshot.slot, part);
     this.#state.env.disk.read(file, (_error, bytes) =>
-      done(bytes === undefined ? undefined : contentOf(file, bytes, snapshot.index, part)),
+      done(bytes === undefined ? undefined : decodeSnapshotPart(file, bytes, snapshot.index, part)),
     );
   }
 
@@ -313,7 +313,7 @@ function encodePart(part: Part): Uint8Array {
 }
 
 /** Undefined if the file is damaged, or belongs to another snapshot. */
-function contentOf(file: string, bytes: Uint8Array, index: number, part: number): Uint8Array | undefined {
+function decodeSnapshotPart(file: string, bytes: Uint8Array, index: number, part: number): Uint8Array | undefined {
   const decoded = decodeRecords(file, partCodec, bytes);
   const record = 'error' in decoded || decoded.records.length !== 1 ? undefined : decoded.records[0];
   return record?.index === index && record.part === part ? record.bytes : undefined;

@@ -15,10 +15,10 @@ import {
   type System,
   type TraceEvent,
 } from '../../src/core/index.ts';
-import { clocksOf, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
+import { configuredClockRules, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
 import { createKeyValueClient, keyValueWorkloads } from '../../src/state-machine/index.ts';
 import { defineSystem } from '../../src/system/index.ts';
-import { plantedBugs, rulesOf } from './bugs.ts';
+import { plantedBugs, raftNodeRules } from './bugs.ts';
 import { raftCommands } from './commands.ts';
 import { configError, defaultRaftConfig, type RaftConfig } from './config.ts';
 import { raftFaults } from './faults.ts';
@@ -66,9 +66,14 @@ const described = defineSystem({
   },
   simulate({ variant, config, ...launch }) {
     const settings = { ...readConfig(config), firstVoters: joinsCluster(config) ? launch.peers : [] };
-    const rules = rulesOf(variant);
+    const rules = raftNodeRules(variant);
     if (rules === undefined) throw badInput('unknown-bug', `expected a bug of raft, got "${variant}"`);
-    return createHost({ ...launch, codec: messageCodec, clocks: clocksOf(config), create: (env) => new RaftNode(env, settings, rules) });
+    return createHost({
+      ...launch,
+      codec: messageCodec,
+      clocks: configuredClockRules(config),
+      create: (env) => new RaftNode(env, settings, rules),
+    });
   },
   messageTypes,
   describeFrame: (payload) => describeStamped(messageCodec, payload),
@@ -188,7 +193,7 @@ function observe(event: TraceEvent): Observation | undefined {
   if (typeof term !== 'number') return undefined;
   switch (event.event) {
     case 'boot':
-      return { role: 'follower', epoch: term, progress: { stored: numberOf(event['lastIndex']) }, voters: votersIn(event) };
+      return { role: 'follower', epoch: term, progress: { stored: numberOrZero(event['lastIndex']) }, voters: votersIn(event) };
     case 'members':
       return { voters: votersIn(event) };
     case 'role':
@@ -199,15 +204,15 @@ function observe(event: TraceEvent): Observation | undefined {
     case 'term':
       return { epoch: term };
     case 'append':
-      return { progress: { stored: numberOf(event['firstIndex']) + (Array.isArray(event['terms']) ? event['terms'].length : 1) - 1 } };
+      return { progress: { stored: numberOrZero(event['firstIndex']) + (Array.isArray(event['terms']) ? event['terms'].length : 1) - 1 } };
     case 'truncate':
-      return { progress: { stored: numberOf(event['fromIndex']) - 1 } };
+      return { progress: { stored: numberOrZero(event['fromIndex']) - 1 } };
     case 'commit':
-      return { progress: { committed: numberOf(event['index']) } };
+      return { progress: { committed: numberOrZero(event['index']) } };
     case 'apply':
-      return { progress: { applied: numberOf(event['index']) } };
+      return { progress: { applied: numberOrZero(event['index']) } };
     case 'install':
-      return { progress: { committed: numberOf(event['index']), applied: numberOf(event['index']) }, installedSnapshots: 1 };
+      return { progress: { committed: numberOrZero(event['index']), applied: numberOrZero(event['index']) }, installedSnapshots: 1 };
     default:
       return undefined;
   }
@@ -217,7 +222,7 @@ function votersIn({ voters, formerVoters }: TraceEvent): NodeId[] {
   return [...new Set([voters ?? [], formerVoters ?? []].flat().map(String))];
 }
 
-function numberOf(value: Json | undefined): number {
+function numberOrZero(value: Json | undefined): number {
   return typeof value === 'number' ? value : 0;
 }
 

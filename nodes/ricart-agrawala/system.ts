@@ -2,7 +2,7 @@ import { type DirectedPlan, isJsonObject, type Json, type NodeId, type System, t
 import { defineSystem } from '../../src/system/index.ts';
 import { createLockClient, otherNode } from './client.ts';
 import { RicartAgrawalaNode } from './node.ts';
-import { plantedBugs, rulesOf } from './rules.ts';
+import { plantedBugs, ricartAgrawalaRules } from './rules.ts';
 
 /** Locks in use at one time, and after how many of its own locks a client continues with the next ones. */
 const LOCKS = 3;
@@ -58,7 +58,7 @@ export const ricartAgrawala: System = defineSystem(
   {
     name: 'ricart-agrawala',
     description: 'Locks without a leader: a node enters when all others have agreed. A node that crashes blocks everybody.',
-    protocol: { create: (env, { variant }) => new RicartAgrawalaNode(env, rulesOf(variant)) },
+    protocol: { create: (env, { variant }) => new RicartAgrawalaNode(env, ricartAgrawalaRules(variant)) },
     messageTypes: ['request', 'reply'],
     appliesOnce: true,
     client: createLockClient,

@@ -9,7 +9,7 @@ import {
 } from '../../src/core/index.ts';
 import { createKeyValueClient } from '../../src/state-machine/index.ts';
 import { GROUP_HEADER } from './node.ts';
-import { type Configuration, positionOf, Ring } from './ring.ts';
+import { type Configuration, Ring, ringPosition } from './ring.ts';
 import { groupNames, type ShardSettings } from './settings.ts';
 
 export const errors: Readonly<Record<string, ErrorMeaning>> = {
@@ -66,7 +66,7 @@ export function createClient(context: ClientContext, { firstGroupCount, virtualN
     attempt(node, operation, identity, done) {
       const isFirst = lastIdentity !== `${identity.session} ${identity.sequence}`;
       lastIdentity = `${identity.session} ${identity.sequence}`;
-      position = positionOf(operation.key ?? '');
+      position = ringPosition(operation.key ?? '');
       if (operation.readOnly)
         return client.attempt(node, operation, identity, (result) =>
           done(refusal === undefined ? result : { type: 'error', error: refusal }),

@@ -14,10 +14,10 @@ import { Controller, type ControllerCommand } from './controller.ts';
 import type { Chunk, ChunkReply, Message } from './messages.ts';
 import { Mover, type MoverContext } from './mover.ts';
 import { Replica, resultIn } from './replica.ts';
-import { type Configuration, positionOf, Ring } from './ring.ts';
+import { type Configuration, Ring, ringPosition } from './ring.ts';
 import type { Rules } from './rules.ts';
 import { CONTROLLER, groupNames, placeGroups, type ShardSettings } from './settings.ts';
-import { keysOf, MAX_ITEM_LENGTH, Shard, type ShardCommand } from './shard.ts';
+import { MAX_ITEM_LENGTH, Shard, type ShardCommand, touchedKeys } from './shard.ts';
 
 /** With this header a client names the group that its map gives for the key. Without it, the node looks the group up. */
 export const GROUP_HEADER = 'faultline-group';
@@ -81,7 +81,7 @@ export class ShardedNode implements ProtocolNode<Message> {
 
   message(from: NodeId, message: Message): void {
     if (message.type === 'raft') return this.#rafts.get(message.group)?.message(from, message.message);
-    const [other, own] = endsOf(message);
+    const [other, own] = senderAndReceiverGroups(message);
     const hosted = this.#hosted.get(own);
     const leader = hosted?.replica.raft.leader;
     if (hosted === undefined || leader === undefined || !this.#placement.get(other)?.includes(message.sender)) return;
@@ -97,7 +97,7 @@ export class ShardedNode implements ProtocolNode<Message> {
     if (request.path.startsWith('/ring')) return this.#administer(request, reply);
     const call = parseRequest(request);
     if (call.kind === 'bad') return reply(call.response);
-    const [key] = call.kind === 'read' ? [call.key] : keysOf(call.command);
+    const [key] = call.kind === 'read' ? [call.key] : touchedKeys(call.command);
     if (key === undefined) return reply(errorResponse(400, 'bad-request', 'a command must have a key; this store has no locks'));
     const group = request.headers?.[GROUP_HEADER] ?? this.#ownerOf(key);
     if (group === undefined) return reply(errorResponse(503, 'no-leader', 'this node does not know the ring yet; nothing was done'));
@@ -168,7 +168,7 @@ export class ShardedNode implements ProtocolNode<Message> {
   #ownerOf(key: string): string | undefined {
     const { number, groups, virtualNodes } = this.#controller.machine.newest;
     if (number !== this.#ring.number) this.#ring = { number, ring: new Ring(groups, virtualNodes) };
-    return this.#ring.ring.ownerAt(positionOf(key));
+    return this.#ring.ring.ownerAt(ringPosition(key));
   }
 
   #redirect(group: string): Response {
@@ -181,7 +181,7 @@ export class ShardedNode implements ProtocolNode<Message> {
   }
 
   #sendToGroup(content: Chunk | ChunkReply): void {
-    const [own, group] = endsOf(content);
+    const [own, group] = senderAndReceiverGroups(content);
     const message = { ...content, sender: this.#env.node, ...this.#stampOf(own) };
     const to = this.#rafts.get(group)?.leader ?? this.#speakers.get(group) ?? this.#anyHostOf(group);
     this.#speakers.delete(group);
@@ -199,7 +199,7 @@ export class ShardedNode implements ProtocolNode<Message> {
   }
 }
 
-function endsOf({ type, source, target }: Chunk | ChunkReply): [fromGroup: string, toGroup: string] {
+function senderAndReceiverGroups({ type, source, target }: Chunk | ChunkReply): [fromGroup: string, toGroup: string] {
   return type === 'chunk' ? [source, target] : [target, source];
 }
 

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { positionOf, RING_SIZE, Ring, RingChange } from './ring.ts';
+import { RING_SIZE, Ring, RingChange, ringPosition } from './ring.ts';
 import { defaultSettings, groupNames, placeGroups, readSettings } from './settings.ts';
 
 it('moves few keys when a group joins, only to that group, and spreads them evenly', () => {
-  const positions = Array.from({ length: 100_000 }, (_, i) => positionOf(`key-${i}`));
+  const positions = Array.from({ length: 100_000 }, (_, i) => ringPosition(`key-${i}`));
   const ownersWith = (count: number) => {
     const ring = new Ring(groupNames(count), defaultSettings.virtualNodes);
     return positions.map((position) => ring.ownerAt(position));
@@ -34,8 +34,8 @@ it('knows both ends of the move of any position', () => {
 });
 
 it('hashes only the part of a key in braces', () => {
-  expect(positionOf('{a}1')).toBe(positionOf('x{a}2'));
-  expect(positionOf('{}1')).not.toBe(positionOf('{}2'));
+  expect(ringPosition('{a}1')).toBe(ringPosition('x{a}2'));
+  expect(ringPosition('{}1')).not.toBe(ringPosition('{}2'));
 });
 
 it('spreads the groups over the nodes, and refuses impossible settings', () => {

@@ -23,7 +23,7 @@ export type Configuration = {
 export const emptyConfiguration: Configuration = { number: 0, groups: [], formerGroups: [], virtualNodes: 0, layout: '' };
 
 /** Only the text in the first braces counts, as in Redis Cluster: `{cart7}.items` and `{cart7}.total` are always in one group. */
-export function positionOf(key: string): number {
+export function ringPosition(key: string): number {
   return hash32(/\{([^}]+)\}/.exec(key)?.[1] ?? key);
 }
 

@@ -87,6 +87,6 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
   },
 ];
 
-export function rulesOf(bug: string | undefined): Rules {
+export function shardedRaftRules(bug: string | undefined): Rules {
   return withBug(correctRules, plantedBugs, bug);
 }

@@ -2,19 +2,19 @@ import { describe, expect, it } from 'vitest';
 import type { Json } from '../../src/core/index.ts';
 import { ReplicatedMachine } from '../../src/state-machine/index.ts';
 import { messageCodec } from './messages.ts';
-import { positionOf, Ring } from './ring.ts';
-import { rulesOf } from './rules.ts';
+import { Ring, ringPosition } from './ring.ts';
+import { shardedRaftRules } from './rules.ts';
 import { MAX_ITEM_LENGTH, Shard, type ShardCommand } from './shard.ts';
 
 const first = { number: 1, groups: ['g1'], formerGroups: [], virtualNodes: 8, layout: '' };
 const second = { number: 2, groups: ['g1', 'g2'], formerGroups: ['g1'], virtualNodes: 8, layout: '' };
 const move = { config: 2, source: 'g1', target: 'g2' };
 const keysOf = (group: string) =>
-  Array.from({ length: 50 }, (_, i) => `k${i}`).filter((key) => new Ring(second.groups, 8).ownerAt(positionOf(key)) === group);
+  Array.from({ length: 50 }, (_, i) => `k${i}`).filter((key) => new Ring(second.groups, 8).ownerAt(ringPosition(key)) === group);
 const [stays = ''] = keysOf('g1');
 const [moves = '', movesToo = ''] = keysOf('g2');
 
-const open = (group: string) => new Shard(group, rulesOf(undefined), () => {});
+const open = (group: string) => new Shard(group, shardedRaftRules(undefined), () => {});
 const apply = (shard: Shard, command: ShardCommand) => shard.apply({ kind: 'custom', value: JSON.stringify(command), by: null });
 const by = (sequence: number) => ({ session: 'c', sequence });
 const append = (shard: Shard, key: string, sequence: number, value = 'x') =>

@@ -11,7 +11,7 @@ import { chainHash, isJsonObject, type Json } from '../../src/runtime/index.ts';
 import { type ClientCommand, JsonMap, KeyValueStore, type StateMachine, type WriteResult } from '../../src/state-machine/index.ts';
 import type { Chunk, Item, Move } from './messages.ts';
 import { proposedIn, type Report } from './replica.ts';
-import { type Configuration, emptyConfiguration, positionOf, RingChange } from './ring.ts';
+import { type Configuration, emptyConfiguration, RingChange, ringPosition } from './ring.ts';
 import type { Rules } from './rules.ts';
 
 export type ShardCommand =
@@ -76,7 +76,7 @@ export class Shard implements StateMachine {
 
   /** Why this group does not serve the key now; undefined if it does. */
   refusalOf(key: string): 'wrong-group' | 'range-moving' | undefined {
-    const position = positionOf(key);
+    const position = ringPosition(key);
     const source = this.#change.before.ownerAt(position) ?? '';
     const owner = this.#change.after.ownerAt(position) ?? '';
     if (owner === this.#group) return Object.hasOwn(this.#progress.incoming, source) ? 'range-moving' : undefined;
@@ -88,7 +88,7 @@ export class Shard implements StateMachine {
   read(key: string): Json {
     const error = this.refusalOf(key);
     if (error !== undefined) return { error };
-    this.#report('range-read', { config: this.#progress.configuration.number, key, position: positionOf(key) });
+    this.#report('range-read', { config: this.#progress.configuration.number, key, position: ringPosition(key) });
     return { value: this.#values.get(key) };
   }
 
@@ -134,7 +134,7 @@ export class Shard implements StateMachine {
   /** A refusal because of the ring is not remembered in the session: the client repeats the write at the owner. */
   #write(command: ClientCommand): WriteResult {
     const { by } = command;
-    const keys = keysOf(command);
+    const keys = touchedKeys(command);
     const refusals = this.#rules.checksOwnerAtApply ? keys.map((key) => this.refusalOf(key)) : [];
     if (refusals[0] !== undefined) return { ok: false, error: refusals[0] };
     // Before the other keys count: a repeated transaction may have been applied while all its keys were in one group.
@@ -147,7 +147,7 @@ export class Shard implements StateMachine {
     const result = this.#carryOut(command, keys);
     if (by !== null) this.#sessions.set(by.session, JSON.stringify({ sequence: by.sequence, result }));
     const config = this.#progress.configuration.number;
-    for (const key of keys) this.#report('range-write', { config, key, position: positionOf(key), ...by });
+    for (const key of keys) this.#report('range-write', { config, key, position: ringPosition(key), ...by });
     return result;
   }
 
@@ -197,7 +197,7 @@ export class Shard implements StateMachine {
   }
 
   #keysFor(target: string): string[] {
-    return [...this.#values.keys()].filter((key) => this.#change.after.ownerAt(positionOf(key)) === target);
+    return [...this.#values.keys()].filter((key) => this.#change.after.ownerAt(ringPosition(key)) === target);
   }
 
   #session(name: string): Session | undefined {
@@ -215,7 +215,7 @@ export class Shard implements StateMachine {
 const done: WriteResult = { ok: true, value: null };
 
 /** The keys that a command touches; the first one decides its group. Locks have none, because their tokens and leases cannot move. */
-export function keysOf(command: ClientCommand): string[] {
+export function touchedKeys(command: ClientCommand): string[] {
   switch (command.kind) {
     case 'txn':
       return [...new Set([...command.txn.if, ...command.txn.do].map(({ key }) => key))];

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { badInput, defaultTiming, type JsonObject, majorityOf, packageUrl, type System } from '../../src/core/index.ts';
-import { clocksOf, createHost, describeStamped, type Env, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
+import { configuredClockRules, createHost, describeStamped, type Env, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
 import { defineSystem } from '../../src/system/index.ts';
 import { raft, readConfig } from '../raft/system.ts';
 import { createClient, errors } from './client.ts';
@@ -9,7 +9,7 @@ import { shardFaults } from './faults.ts';
 import { type Message, messageCodec, messageTypes } from './messages.ts';
 import { ShardedNode } from './node.ts';
 import { plans } from './plans.ts';
-import { plantedBugs, rulesOf } from './rules.ts';
+import { plantedBugs, shardedRaftRules } from './rules.ts';
 import { CONTROLLER, defaultSettings, placeGroups, readSettings, type ShardSettings } from './settings.ts';
 import { backlogOf, describeApart, describeStatus } from './status.ts';
 
@@ -40,7 +40,7 @@ export const shardedRaft: System = defineSystem({
     'power-cut-all',
   ],
   config,
-  client: (context) => createClient(context, settingsOf(context.config)),
+  client: (context) => createClient(context, requireShardSettings(context.config)),
   errors,
   otherWorkloads: ['register', 'set', 'queue', 'counter'],
   access: nodeAccess,
@@ -51,7 +51,7 @@ export const shardedRaft: System = defineSystem({
     return { file: process.execPath, args: [program, ...nodeArguments(launch), ...flags, ...launch.args] };
   },
   simulate: ({ variant, config: settings, ...launch }) =>
-    createHost({ ...launch, codec: messageCodec, clocks: clocksOf(settings), create: nodeWith(settings, variant) }),
+    createHost({ ...launch, codec: messageCodec, clocks: configuredClockRules(settings), create: nodeWith(settings, variant) }),
   messageTypes,
   describeFrame: (payload) => describeStamped(messageCodec, payload),
   describeFile: (name, bytes) => raft.describeFile?.(name.slice(name.indexOf('.') + 1), bytes),
@@ -59,13 +59,13 @@ export const shardedRaft: System = defineSystem({
   epochName: 'term',
   // Each group needs a majority. The leaders of different groups must also reach each other, wherever they are.
   whoServes({ nodes, up, cuts }, settings = {}) {
-    const groups = [...placeGroups(settingsOf(settings), nodes).values()];
+    const groups = [...placeGroups(requireShardSettings(settings), nodes).values()];
     const haveMajorities = groups.every((hosts) => hosts.filter((host) => up.includes(host)).length >= majorityOf(hosts.length));
     return haveMajorities && !cuts.some(({ from, to }) => up.includes(from) && up.includes(to)) ? [up] : [];
   },
   timing(settings) {
     // Invalid settings must not wait until a run has begun.
-    settingsOf(settings);
+    requireShardSettings(settings);
     return raft.timing?.(settings) ?? defaultTiming;
   },
   drawSettings(draw, kept) {
@@ -91,11 +91,11 @@ export const shardedRaft: System = defineSystem({
 /** Returns what creates a node with these settings. Throws `FaultlineError` if they are invalid. */
 export function nodeWith(given: JsonObject, bug: string | undefined): (env: Env<Message>) => ShardedNode {
   const raftConfig = readConfig({ ...config, ...given });
-  const settings = settingsOf(given);
-  return (env) => new ShardedNode(env, raftConfig, settings, rulesOf(bug));
+  const settings = requireShardSettings(given);
+  return (env) => new ShardedNode(env, raftConfig, settings, shardedRaftRules(bug));
 }
 
-function settingsOf(given: JsonObject): ShardSettings {
+function requireShardSettings(given: JsonObject): ShardSettings {
   const settings = readSettings(given);
   if (typeof settings === 'string') throw badInput('bad-config', `system config: ${settings}`);
   return settings;

@@ -22,7 +22,7 @@ export class ReplicatedCommits {
     this.#raft = new RaftNode(
       {
         ...env,
-        send: (to, message) => env.send(to, { type: 'raft', payload: textOf(messageCodec.encode(message)) }),
+        send: (to, message) => env.send(to, { type: 'raft', payload: decodeLatin1(messageCodec.encode(message)) }),
         reply: (id, response) => {
           const answer = this.#answers.get(id);
           this.#answers.delete(id);
@@ -49,13 +49,13 @@ export class ReplicatedCommits {
   }
 
   message(from: NodeId, payload: string): void {
-    const message = messageCodec.decode(bytesOf(payload));
+    const message = messageCodec.decode(encodeLatin1(payload));
     if (message !== undefined) this.#raft.message(from, message);
   }
 
   /** Stores a commit, unless the transaction was aborted or its request was already committed. */
   commit({ transaction, requestName }: Commit, done: (outcome: StoredOutcome) => void): void {
-    const keys = [keyOf(transaction), ...(requestName === null ? [] : [`request/${requestName}`])];
+    const keys = [transactionKey(transaction), ...(requestName === null ? [] : [`request/${requestName}`])];
     const body = {
       if: keys.map((key) => ({ key, value: null })),
       do: keys.map((key) => ({ f: 'put', key, value: true })),
@@ -76,7 +76,7 @@ export class ReplicatedCommits {
 
   /** Aborts a transaction that has no outcome. */
   #rule(transaction: TransactionId, done: (outcome: 'committed' | 'aborted' | 'ruled out' | 'unknown') => void): void {
-    this.#ask(`/kv/${keyOf(transaction)}/cas`, { expected: null, value: false }, ({ status, body }) => {
+    this.#ask(`/kv/${transactionKey(transaction)}/cas`, { expected: null, value: false }, ({ status, body }) => {
       if (status === 200) return done('ruled out');
       if (status !== 409) return done('unknown');
       done(isJsonObject(body) && body['seen'] === true ? 'committed' : 'aborted');
@@ -90,15 +90,15 @@ export class ReplicatedCommits {
   }
 }
 
-function keyOf(transaction: TransactionId): string {
+function transactionKey(transaction: TransactionId): string {
   return `transaction-${transaction}`;
 }
 
 /** Bytes as a text for JSON, one character each. */
-function textOf(bytes: Uint8Array): string {
+function decodeLatin1(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
 }
 
-function bytesOf(text: string): Uint8Array {
+function encodeLatin1(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

@@ -112,7 +112,7 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
 ];
 
 /** The rules of a node with this bug planted; without a bug, those of a correct node. */
-export function rulesOf(bug?: string): Rules {
+export function twoPhaseCommitRules(bug?: string): Rules {
   return withBug(correctRules, plantedBugs, bug);
 }
 

@@ -11,7 +11,7 @@ import { defineSystem } from '../../src/system/index.ts';
 import { createClient, transfers } from './client.ts';
 import { TwoPhaseCommitNode } from './node.ts';
 import { plans } from './plans.ts';
-import { configError, defaultConfig, plantedBugs, rulesOf } from './rules.ts';
+import { configError, defaultConfig, plantedBugs, twoPhaseCommitRules } from './rules.ts';
 
 const readConfig = settingsReader(defaultConfig, configError);
 
@@ -25,7 +25,7 @@ export const twoPhaseCommit: System = defineSystem(
     name: 'two-phase-commit',
     description: 'A bank whose accounts are spread over the nodes: one coordinator commits each transaction on all of them, or on none.',
     appliesOnce: true,
-    protocol: { create: (env, { config, variant }) => new TwoPhaseCommitNode(env, readConfig(config), rulesOf(variant)) },
+    protocol: { create: (env, { config, variant }) => new TwoPhaseCommitNode(env, readConfig(config), twoPhaseCommitRules(variant)) },
     variants: plantedBugs.map(({ replaces: _, ...variant }) => variant),
     plans,
     config: defaultConfig,

@@ -1,6 +1,6 @@
 import { attachJsonSchema } from '../../src/suite/index.ts';
 import { page } from './markdown.ts';
-import { entryOf, keyTable, type Schema } from './schema.ts';
+import { keyTable, mapEntrySchema, type Schema } from './schema.ts';
 
 export function attachFilePage(): string {
   const file = attachJsonSchema() as Schema;
@@ -9,6 +9,6 @@ export function attachFilePage(): string {
     'The file of `--attach` says where a running cluster is, and which commands control it. [Test a cluster that already runs](../guides/attach.md) is the guide.',
     keyTable(file),
     '## A fault',
-    keyTable(entryOf(file, 'faults')),
+    keyTable(mapEntrySchema(file, 'faults')),
   );
 }

@@ -1,4 +1,4 @@
-import { faultsOf } from '../../src/cli/commands/list.ts';
+import { listFaultKinds } from '../../src/cli/commands/list.ts';
 import { localCapabilities, needsFuseDisk } from '../../src/cluster/local/index.ts';
 import { faultKindOf, type ResolvedSystem } from '../../src/core/index.ts';
 import { builtInSystems } from '../../src/run/index.ts';
@@ -11,7 +11,7 @@ export function faultsPage(): string {
     'Faults',
     'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. The name of a fault of one system is also a kind, with the field `target`. `npx faultline list kill-leader` says what that fault tests and how its effect is proven, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](../guides/your-system.md#which-faults-work) explains what your own system must provide for each fault.',
     'The weight of a name is its expected effect on a cluster that needs a majority: with `soft`, it keeps working; with `hard`, it loses some nodes; with `fatal`, it stops until the fault ends. A soft fault may overlap a hard one. The column `where` is about real processes, and fields with `?` are optional.',
-    ...[...new Set(faultsOf(builtInSystems).map(([kind]) => sectionOf(kind)))].map(describeFaults),
+    ...[...new Set(listFaultKinds(builtInSystems).map(([kind]) => sectionOf(kind)))].map(describeFaults),
     stepsText,
   );
 }
@@ -27,7 +27,7 @@ function sectionOf(kind: string): string {
 }
 
 function describeFaults(section: string): string {
-  const kinds = faultsOf(builtInSystems).filter(([kind]) => sectionOf(kind) === section);
+  const kinds = listFaultKinds(builtInSystems).filter(([kind]) => sectionOf(kind) === section);
   // A fault without a text of its own has only its description, which the tables show.
   const explained = kinds.filter(([, { family }]) => family.about.broken !== '');
   const texts = new Map<string, string[]>();
@@ -40,7 +40,7 @@ function describeFaults(section: string): string {
   // A system's fault has one name, which is also its kind.
   const kindRows = kinds
     .filter(([kind]) => ownerOf(kind) === undefined)
-    .map(([kind, { does }]) => [code(kind), does, stepFields(kind).map(code).join(' '), worldOf(kind)]);
+    .map(([kind, { does }]) => [code(kind), does, stepFields(kind).map(code).join(' '), describeFaultAvailability(kind)]);
   const fieldRows = kinds.flatMap(([kind]) => rowsOnlyOf(kind));
   return [
     `## ${section}`,
@@ -68,7 +68,7 @@ function ownerOf(kind: string): ResolvedSystem | undefined {
   return [...builtInSystems.values()].find(({ catalog }) => Object.hasOwn(catalog.faults ?? {}, kind));
 }
 
-function worldOf(kind: string): string {
+function describeFaultAvailability(kind: string): string {
   const { needsTracer, needsCompiler, needsSeparateDisk, onlyWhere } = faultKindOf(kind) ?? {};
   if (onlyWhere !== undefined) return onlyWhere;
   const needs = [

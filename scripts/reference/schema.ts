@@ -25,7 +25,7 @@ export interface Schema {
 /** A table with one row for each key of a map, except those that the schema `shared` has too. */
 export function keyTable(map: Schema, shared?: Schema): string {
   const sharedKeys = Object.keys(shared?.properties ?? {});
-  const own = Object.entries(fieldsOf(map) ?? {}).filter(([key]) => !sharedKeys.includes(key));
+  const own = Object.entries(schemaProperties(map) ?? {}).filter(([key]) => !sharedKeys.includes(key));
   return table(
     ['key', 'value', 'meaning'],
     own.map(([key, schema]) => row(key, schema)),
@@ -33,15 +33,15 @@ export function keyTable(map: Schema, shared?: Schema): string {
 }
 
 /** The schema of one key of a map. */
-export function fieldOf(map: Schema, key: string): Schema {
-  const field = fieldsOf(map)?.[key];
+export function fieldSchema(map: Schema, key: string): Schema {
+  const field = schemaProperties(map)?.[key];
   if (field === undefined) throw new Error(`the schema has no key ${key}`);
   return field;
 }
 
 /** The schema of the values under a key like `services`, where the user chooses the names. */
-export function entryOf(map: Schema, key: string): Schema {
-  const { additionalProperties } = fieldOf(map, key);
+export function mapEntrySchema(map: Schema, key: string): Schema {
+  const { additionalProperties } = fieldSchema(map, key);
   if (additionalProperties === undefined || additionalProperties === false) throw new Error(`${key} is no map of named entries`);
   return additionalProperties;
 }
@@ -49,7 +49,7 @@ export function entryOf(map: Schema, key: string): Schema {
 /** The row of a key, followed by the rows of all keys nested in it or in the items of its list. */
 export function withInner(key: string, schema: Schema): string[][] {
   const { items } = resolve(schema);
-  const inner = Object.entries(fieldsOf(items ?? schema) ?? {});
+  const inner = Object.entries(schemaProperties(items ?? schema) ?? {});
   const path = items === undefined ? key : `${key}[]`;
   return [row(key, schema), ...inner.flatMap(([name, each]) => withInner(`${path}.${name}`, each))];
 }
@@ -70,16 +70,16 @@ export function suiteSchema(): Schema {
 
 /** Follows references. The schema's own description has priority over that of the referenced schema. */
 export function resolve(schema: Schema): Schema {
-  const next = schema.$ref === undefined ? schema.allOf?.[0] : definitionOf(schema.$ref);
+  const next = schema.$ref === undefined ? schema.allOf?.[0] : lookUpDefinition(schema.$ref);
   if (next === undefined) return schema;
   const resolved = resolve(next);
   return schema.description === undefined ? resolved : { ...resolved, description: schema.description };
 }
 
 /** The keys of a map value. Undefined if the value cannot be a map. */
-export function fieldsOf(schema: Schema): Readonly<Record<string, Schema>> | undefined {
+export function schemaProperties(schema: Schema): Readonly<Record<string, Schema>> | undefined {
   const resolved = resolve(schema);
-  return resolved.properties ?? resolved.anyOf?.map((branch) => fieldsOf(branch)).find((fields) => fields !== undefined);
+  return resolved.properties ?? resolved.anyOf?.map((branch) => schemaProperties(branch)).find((fields) => fields !== undefined);
 }
 
 /** Describes the allowed values. */
@@ -109,13 +109,13 @@ function isDuration(schema: Schema): boolean {
     schema.$ref === durationRef ||
     (schema.anyOf ?? []).some(({ pattern }) => pattern === durationPattern.source) ||
     (schema.allOf ?? []).some(isDuration) ||
-    (schema.$ref !== undefined && isDuration(definitionOf(schema.$ref)))
+    (schema.$ref !== undefined && isDuration(lookUpDefinition(schema.$ref)))
   );
 }
 
 const durationRef = '#/definitions/duration';
 
-function definitionOf(ref: string): Schema {
+function lookUpDefinition(ref: string): Schema {
   const { definitions = {} } = suiteSchema();
   const found = definitions[ref.replace('#/definitions/', '')];
   if (found === undefined) throw new Error(`the suite's schema has no ${ref}`);

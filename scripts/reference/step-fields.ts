@@ -1,4 +1,4 @@
-import { fieldsOf, formOf, resolve, type Schema, suiteSchema } from './schema.ts';
+import { formOf, resolve, type Schema, schemaProperties, suiteSchema } from './schema.ts';
 
 interface StepField {
   readonly name: string;
@@ -33,6 +33,6 @@ function allFields(): StepField[] {
 }
 
 function branches(): readonly Schema[] {
-  const nemesis = fieldsOf(suiteSchema())?.['nemesis'];
-  return (nemesis === undefined ? undefined : fieldsOf(nemesis))?.['schedule']?.items?.oneOf ?? [];
+  const nemesis = schemaProperties(suiteSchema())?.['nemesis'];
+  return (nemesis === undefined ? undefined : schemaProperties(nemesis))?.['schedule']?.items?.oneOf ?? [];
 }

@@ -2,7 +2,7 @@ import { knownNames } from '../../src/cli/options/subject.ts';
 import { defaultSystemName, expandEntry } from '../../src/run/index.ts';
 import { parseSuite } from '../../src/suite/index.ts';
 import { code, page, table } from './markdown.ts';
-import { fieldsOf, row, type Schema, suiteSchema, withInner } from './schema.ts';
+import { row, type Schema, schemaProperties, suiteSchema, withInner } from './schema.ts';
 import { ownFields, sharedFields } from './step-fields.ts';
 
 export function suitePage(): string {
@@ -22,7 +22,7 @@ export function suitePage(): string {
 }
 
 function keyRows(suite: Schema): string[][] {
-  return Object.entries(fieldsOf(suite) ?? {}).flatMap(([key, schema]) =>
+  return Object.entries(schemaProperties(suite) ?? {}).flatMap(([key, schema]) =>
     isSpelledOut(key) ? withInner(key, schema) : [row(key, schema)],
   );
 }

@@ -1,19 +1,19 @@
 import { applicationJsonSchema } from '../../src/application/index.ts';
 import { page } from './markdown.ts';
-import { entryOf, fieldOf, fieldsOf, keyTable, type Schema } from './schema.ts';
+import { fieldSchema, keyTable, mapEntrySchema, type Schema, schemaProperties } from './schema.ts';
 
 export function systemFilePage(): string {
   const file = systemSchema();
-  const action = entryOf(file, 'actions');
-  const invariant = entryOf(file, 'invariants');
-  const query = fieldOf(invariant, 'query');
+  const action = mapEntrySchema(file, 'actions');
+  const invariant = mapEntrySchema(file, 'invariants');
+  const query = fieldSchema(invariant, 'query');
   const call = sharedKeys(action, query);
   return page(
     'Keys of a system file',
     'A system file describes an application; [Test your application](../guides/applications.md) is the guide. Paths are relative to the file, and editors can use its schema, `workloads/suites/system.schema.json`.',
     keyTable(file),
     '## A service',
-    keyTable(entryOf(file, 'services')),
+    keyTable(mapEntrySchema(file, 'services')),
     '## A call',
     'Each action, step, login and query is a call. It has one of `request`, `sql`, `redis`, `command` and `exec`. A login names no `service`.',
     keyTable(call),
@@ -34,6 +34,6 @@ function systemSchema(): Schema {
 }
 
 function sharedKeys(first: Schema, second: Schema): Schema {
-  const shared = Object.entries(fieldsOf(first) ?? {}).filter(([key]) => fieldsOf(second)?.[key] !== undefined);
+  const shared = Object.entries(schemaProperties(first) ?? {}).filter(([key]) => schemaProperties(second)?.[key] !== undefined);
   return { properties: Object.fromEntries(shared) };
 }

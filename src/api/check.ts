@@ -1,4 +1,4 @@
-import { badInput, defined, type Json, type Outcome, outcomeOf, readingLines } from '../core/index.ts';
+import { badInput, decideRunOutcome, defined, type Json, type Outcome, readingLines } from '../core/index.ts';
 import { checkRecords, type FieldMap, type HistoryCheck } from '../registry/index.ts';
 import { findingLines } from '../report/index.ts';
 import { parseDuration } from '../suite/index.ts';
@@ -91,7 +91,7 @@ export async function check(
     throw badInput('bad-order', `check: order: expected lines or time, got "${order}"`);
   const rules = { ...defined(others), budgetMs: parseDuration(budget, 'check: budget') };
   const checked = checkRecords(history, model, rules);
-  return { ...checked, outcome: outcomeOf([checked]), problem: checked.verdict === 'valid' ? undefined : explain(checked) };
+  return { ...checked, outcome: decideRunOutcome([checked]), problem: checked.verdict === 'valid' ? undefined : explain(checked) };
 }
 
 function explain({ verdict, reason = verdict, findings, minimum, hint, reading }: HistoryCheck): string {

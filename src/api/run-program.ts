@@ -25,7 +25,7 @@ export async function runProgram(command: 'run' | 'sim' | 'crash', options: Prog
   const { suite, env = {}, signal, ...others } = options;
   signal?.throwIfAborted();
   // The values of variables are passed in the program's environment, because every user of the machine can read a command line.
-  const args = [...(suite === undefined ? [] : [suite]), ...optionsOf({ ...others, env: Object.keys(env), reporter: 'json' })];
+  const args = [...(suite === undefined ? [] : [suite]), ...formatCommandOptions({ ...others, env: Object.keys(env), reporter: 'json' })];
   const { stdout, stderr, ending } = await start([program, command, ...args], { ...process.env, ...env }, signal);
   const summary = parseJson(stdout) as CampaignSummary | undefined;
   if (signal?.aborted === true && summary?.outcome !== 'violation') throw signal.reason;
@@ -41,7 +41,7 @@ export async function runProgram(command: 'run' | 'sim' | 'crash', options: Prog
 }
 
 /** Converts `{ timeLimit: '5s', keepGoing: true }` to `--time-limit=5s --keep-going`. */
-function optionsOf(options: Readonly<Record<string, unknown>>): string[] {
+function formatCommandOptions(options: Readonly<Record<string, unknown>>): string[] {
   return Object.entries(options).flatMap(([name, value]) => {
     const option = `--${kebabCase(name)}`;
     if (value === undefined || value === false) return [];

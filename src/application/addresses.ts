@@ -31,23 +31,27 @@ export function hasPort({ use, launch, ports, command, env = {}, files, image, e
 }
 
 /** The URL of a service's node at this address. */
-export function urlOf({ use, speaks = use, url }: ServiceDefinition, shipped: Systems, address: string): string {
+export function serviceUrl({ use, speaks = use, url }: ServiceDefinition, shipped: Systems, address: string): string {
   const ofShipped = shipped.get(speaks ?? '')?.services[0].clients.url;
-  return fill(url ?? ofShipped ?? 'http://{address}', partsOf(address));
+  return fill(url ?? ofShipped ?? 'http://{address}', splitAddress(address));
 }
 
-export function partsOf(address: string): { readonly address: string; readonly host: string; readonly port: string } {
+export function splitAddress(address: string): { readonly address: string; readonly host: string; readonly port: string } {
   const [host = '', port = ''] = address.split(':');
   return { address, host, port };
 }
 
 /** The values of the placeholders for one node. `replicas`: all nodes of its service. */
-export function valuesOf(launch: NodeLaunch, replicas: readonly NodeId[], needed: readonly NeededService[]): ServiceLaunch['values'] {
+export function placeholderValues(
+  launch: NodeLaunch,
+  replicas: readonly NodeId[],
+  needed: readonly NeededService[],
+): ServiceLaunch['values'] {
   const { node, ports, host, dataFolder, addresses, peers, otherPorts } = launch;
   const ofNeeded = needed.flatMap(({ name, nodes, urlAt }) => {
     const all = nodes.map((each) => otherPorts?.clientPeers[each] ?? '');
     const [first = ''] = all;
-    const parts = { ...partsOf(first), url: urlAt(first), addresses: all.join(',') };
+    const parts = { ...splitAddress(first), url: urlAt(first), addresses: all.join(',') };
     return Object.entries(parts).map(([part, value]) => [`${name}.${part}`, value]);
   });
   return {

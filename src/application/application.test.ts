@@ -9,7 +9,7 @@ import { divergedServices } from '../run/phases/statuses.ts';
 import { plannedServices } from '../run/plan/services.ts';
 import { resolveApplication } from './index.ts';
 import { readApplication } from './source.ts';
-import { fill, literally, parametersOf, wordsOf } from './templates.ts';
+import { fill, literally, parametersOf, splitCommandWords } from './templates.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-application-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -141,7 +141,7 @@ describe('a generated value', () => {
   it('is one argument and one parameter, whatever it contains', () => {
     fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom(' ', "'", '"', '{', '}', 'x', '$', '&', ';') }), (x) => {
-        expect(wordsOf('run "a b" --x={x} {x}').map((word) => fill(word, { x }))).toEqual(['run', 'a b', `--x=${x}`, x]);
+        expect(splitCommandWords('run "a b" --x={x} {x}').map((word) => fill(word, { x }))).toEqual(['run', 'a b', `--x=${x}`, x]);
         expect(parametersOf('select {x}, {{x}}, {x}', { x })).toEqual({ words: ['select ', ', {x}, ', ''], values: [x, x] });
       }),
     );

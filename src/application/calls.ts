@@ -25,11 +25,11 @@ import {
 } from '../core/index.ts';
 import { type Credentials, createClientConnection } from '../network/index.ts';
 import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
-import { partsOf } from './addresses.ts';
+import { splitAddress } from './addresses.ts';
 import { requestText, statementsText } from './call-texts.ts';
-import { type RequestContext, requestOf } from './requests.ts';
+import { buildHttpRequest, type RequestContext } from './requests.ts';
 import { adviceFor, findCode } from './scripts.ts';
-import { fill, namesIn, parametersOf, programOf, withLiteralComments, wordsOf } from './templates.ts';
+import { fill, fillCommand, namesIn, parametersOf, splitCommandWords, withLiteralComments } from './templates.ts';
 
 export const callKinds = ['request', 'sql', 'redis', 'command', 'exec', 'call'] as const;
 /** The placeholders that tell a program where to dial. */
@@ -70,7 +70,7 @@ export function isMistake(error: unknown): boolean {
 /** Throws if the system has given a value that the script of the command could read as code. The message omits it, since it may be secret. */
 function refuseCode(command: CallDefinition['command'], values: CallValues): void {
   if (command === undefined || typeof command === 'function') return;
-  const words = wordsOf(command);
+  const words = splitCommandWords(command);
   const name = findCode(words, new Map(Object.entries(values).map(([each, value]) => [each, [value]])));
   if (name === undefined) return;
   const message = `The captured value of {${name}} could be read as code by ${words[0]}: expected ${adviceFor(words, `{${name}}`)}`;
@@ -159,7 +159,7 @@ export class Caller {
     if (this.#closing.signal.aborted) throw new CallFailure('timeout');
     if (call.request !== undefined) {
       const line = given(call.request);
-      const request = requestOf(line, call, values, context);
+      const request = buildHttpRequest(line, call, values, context);
       sending?.(requestText(request));
       return this.#request(line, request, context);
     }
@@ -169,21 +169,21 @@ export class Caller {
       return this.#transaction(templates, call.isolation, values);
     }
     if (call.redis !== undefined) {
-      const words = wordsOf(given(call.redis)).map((word) => fill(word, values));
+      const words = splitCommandWords(given(call.redis)).map((word) => fill(word, values));
       sending?.(words.join(' '));
-      return answerOf(await this.#inSession((session) => session.query(words)));
+      return resultToAnswer(await this.#inSession((session) => session.query(words)));
     }
     refuseCode(call.exec ?? call.command, values);
     const { host, port } = call.exec === undefined ? await this.#address() : this.#ownAddress();
     const place = { node: this.#node, host, port, url: this.#options.urlAt(`${host}:${port}`) };
-    const all = { ...values, ...partsOf(`${host}:${port}`), ...place };
-    if (call.exec !== undefined) return this.#run({ ...programOf(given(call.exec), all), inContainer: true }, sending);
-    if (call.command !== undefined) return this.#run(programOf(given(call.command), all, this.#options.folder), sending);
+    const all = { ...values, ...splitAddress(`${host}:${port}`), ...place };
+    if (call.exec !== undefined) return this.#run({ ...fillCommand(given(call.exec), all), inContainer: true }, sending);
+    if (call.command !== undefined) return this.#run(fillCommand(given(call.command), all, this.#options.folder), sending);
     const violation = (message: string): never => {
       throw new CallFailure('unexpected', String(message));
     };
     sending?.(`call(${JSON.stringify(values)})`);
-    return answerOf(await call.call?.(values, { ...place, signal: this.#closing.signal, violation }));
+    return resultToAnswer(await call.call?.(values, { ...place, signal: this.#closing.signal, violation }));
   }
 
   /** Also ends a call that is open. */
@@ -241,7 +241,7 @@ export class Caller {
         if (!this.#isDirect) await delay(STATEMENT_PAUSE_MS);
       }
       if (!isBare) await session.query(['COMMIT']);
-      return { ...answerOf(resultSets.at(-1) ?? reply), resultSets };
+      return { ...resultToAnswer(resultSets.at(-1) ?? reply), resultSets };
     });
   }
 
@@ -319,7 +319,7 @@ export class Caller {
 }
 
 /** What a driver or a function has returned, as plain JSON. The result of an action's function may be anything, and is not read. */
-function answerOf(result: unknown): Answer {
+function resultToAnswer(result: unknown): Answer {
   const text = orUndefined(() => JSON.stringify(result, (_name, value) => (typeof value === 'bigint' ? String(value) : value)));
   const value: Json | undefined = text === undefined ? undefined : JSON.parse(text);
   return { value, json: value ?? null };

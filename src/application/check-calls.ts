@@ -7,8 +7,8 @@ import { callKinds, dialPlaceholders } from './calls.ts';
 import { driverOf } from './database.ts';
 import { fillPath, whyNoPath } from './paths.ts';
 import { adviceFor, type Drawn, findCode } from './scripts.ts';
-import { stepsOf } from './steps.ts';
-import { namesIn, quotedNamesIn, shellSyntaxIn, withLiteralComments, wordsOf } from './templates.ts';
+import { actionSteps } from './steps.ts';
+import { namesIn, quotedNamesIn, shellSyntaxIn, splitCommandWords, withLiteralComments } from './templates.ts';
 import { hasFunction } from './workload.ts';
 
 const valueName = /^[A-Za-z][\w-]{0,39}$/;
@@ -100,7 +100,7 @@ export class CallCheck {
     }
     const known = ['id', 'key', ...Object.keys(action.with ?? {})];
     const drawn = new Map(Object.entries(action.with ?? {}));
-    for (const [i, step] of stepsOf(action).entries()) {
+    for (const [i, step] of actionSteps(action).entries()) {
       const ofStep = action.steps === undefined ? at : under(...at('steps', i));
       this.#call({ ...step, service: step.service ?? action.service }, known, ofStep, { drawn });
       const captured = this.#answer(step, known, ofStep);
@@ -212,7 +212,7 @@ export class CallCheck {
 
   #command(command: CallDefinition['command'], known: readonly string[], drawn: DrawnValues, at: Path): void {
     this.#is.command(command, [...known, ...dialPlaceholders], at);
-    const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
+    const words = typeof command === 'function' || command === undefined ? [] : splitCommandWords(command);
     // A captured value is checked when it is known.
     const parsed = findCode(words, drawn);
     this.#is.expect(parsed === undefined, at, adviceFor(words, `{${parsed}}`));

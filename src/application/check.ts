@@ -10,7 +10,7 @@ import { CallCheck } from './check-calls.ts';
 import { driverOf } from './database.ts';
 import { type ApplicationProblem, warnOnce } from './source.ts';
 import { settingsLike } from './spellings.ts';
-import { namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
+import { namesIn, shellSyntaxIn, splitCommandWords } from './templates.ts';
 
 export const SERVICES_MAX = 20;
 const serviceName = /^[A-Za-z][A-Za-z0-9-]{0,27}$/;
@@ -166,7 +166,7 @@ export class Check {
     if (command === undefined || typeof command === 'function') return;
     const syntax = shellSyntaxIn(command as Words);
     this.#expect(syntax === undefined, at, `a command that needs no shell, got ${syntax} in it; use \`env\`, or [sh, -c, '...']`);
-    this.#expect((wordsOf(command as Words)[0] ?? '') !== '', at, 'a program, got nothing');
+    this.#expect((splitCommandWords(command as Words)[0] ?? '') !== '', at, 'a program, got nothing');
     this.#placeholders(command, known, at);
   }
 

@@ -19,7 +19,7 @@ import { type Answer, CallFailure, callErrors, isMistake } from './calls.ts';
 import { type MistakeAt, Mistakes } from './mistakes.ts';
 import { Query } from './queries.ts';
 import { Session, type Target } from './sessions.ts';
-import { ActionCall, type ActionContext, stepsOf } from './steps.ts';
+import { ActionCall, type ActionContext, actionSteps } from './steps.ts';
 import { AGAIN_MS, type Invariant } from './workload.ts';
 
 const MESSAGE_CHARS_MAX = 400;
@@ -98,7 +98,7 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
     const detailOf = (more: CallDetail = {}): { detail?: CallDetail } => {
       const detail = {
         ...((action.steps !== undefined || call.log.length > 1 || call.shapes.length > 0) && { steps: [...call.log] }),
-        ...(stepsOf(action).some(({ retry = 0 }) => retry > 0) && { retried: call.retriedCount }),
+        ...(actionSteps(action).some(({ retry = 0 }) => retry > 0) && { retried: call.retriedCount }),
         ...(call.redirects.length > 0 && { redirects: [...call.redirects] }),
         ...(call.shapes.length > 0 && { shapes: [...call.shapes] }),
         ...(call.variants.size > 0 && { variants: Object.fromEntries(call.variants) }),

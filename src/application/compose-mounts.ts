@@ -33,11 +33,11 @@ function resolveMount(use: Use, uses: readonly Use[]): Mount {
   if (mount.type === 'bind' && (existsSync(mount.source) || (within !== undefined && isSeenByOthers(use, uses))))
     return { ...mount, ...defined({ within }), ...(isShared(use, uses) && { isShared: true }) };
   const { target, isReadOnly } = mount;
-  return { type: 'volume', target, ...defined({ isReadOnly, name: isShared(use, uses) ? sourceOf(mount) : undefined }) };
+  return { type: 'volume', target, ...defined({ isReadOnly, name: isShared(use, uses) ? mountSource(mount) : undefined }) };
 }
 
 function isShared(use: Use, uses: readonly Use[]): boolean {
-  return sourceOf(use.mount) !== undefined && uses.some((other) => other !== use && sourceOf(other.mount) === sourceOf(use.mount));
+  return mountSource(use.mount) !== undefined && uses.some((other) => other !== use && mountSource(other.mount) === mountSource(use.mount));
 }
 
 /** Whether another node mounts a folder around this one, or something in it. */
@@ -65,7 +65,7 @@ function withRealSource(mount: Mount): Mount {
   return mount.type === 'bind' ? { ...mount, source: real(mount.source) } : mount;
 }
 
-export function sourceOf(mount: Mount): string | undefined {
+export function mountSource(mount: Mount): string | undefined {
   return mount.type === 'bind' ? mount.source : mount.type === 'volume' ? mount.name : undefined;
 }
 

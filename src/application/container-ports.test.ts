@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ServiceDefinition } from '../system/index.ts';
-import { type Member, portsOf } from './container-ports.ts';
+import { inferContainerPorts, type Member } from './container-ports.ts';
 
 /** Each image runs `serve`, and exposes the ports 79 and 80. */
 function member(name: string, digest: string, service: ServiceDefinition): Member {
@@ -18,7 +18,7 @@ it.each([
   ['an image of its own', 'work', 'other', {}, false],
 ])('tells whether a needed service is a worker if it has %s', (_, command, digest, env, worker) => {
   const second = member('second', digest, { command });
-  expect(portsOf(second, [second, member('web', 'one', { exposed: [80], needs: ['second'], env })]).worker).toBe(worker);
+  expect(inferContainerPorts(second, [second, member('web', 'one', { exposed: [80], needs: ['second'], env })]).worker).toBe(worker);
 });
 
 it.each([
@@ -29,5 +29,5 @@ it.each([
   ['broker:80', 'same', 79],
 ])('waits for the port that %s names in the %s image', (value, digest, port) => {
   const broker = member('broker', 'same', {});
-  expect(portsOf(broker, [broker, member('web', digest, { needs: ['broker'], env: { TO: value } })]).ports.client).toBe(port);
+  expect(inferContainerPorts(broker, [broker, member('web', digest, { needs: ['broker'], env: { TO: value } })]).ports.client).toBe(port);
 });

@@ -5,7 +5,7 @@
 import { type DeclaredPorts, type ServiceLife, withNetworks } from '../core/index.ts';
 import type { Image } from '../images/index.ts';
 import type { CallDefinition, ServiceDefinition } from '../system/index.ts';
-import { namesIn, wordsOf } from './templates.ts';
+import { namesIn, splitCommandWords } from './templates.ts';
 
 /** The value of {port} if the image exposes none. Each node has its own address, so no other program uses this port. */
 const FREE_PORT = 8000;
@@ -24,18 +24,18 @@ export function isDialled({ calls }: Member): boolean {
   return calls.some(({ exec }) => exec === undefined);
 }
 
-export function portsOf(member: Member, all: readonly Member[]): { ports: DeclaredPorts; worker: boolean; life: ServiceLife } {
+export function inferContainerPorts(member: Member, all: readonly Member[]): { ports: DeclaredPorts; worker: boolean; life: ServiceLife } {
   const { name, service, image, calls } = member;
   const { ports: given, exposed = [], command, entrypoint, ready, speaks, replicas = 1 } = service;
   const twins = all.filter((other) => other !== member && haveOneImage(member, other));
   const dependents = all.filter((other) => other.service.needs?.includes(name));
   const declared = [...new Set([...exposed, ...(image?.tcpPorts ?? [])])];
   // Peers also name ports that only their leader opens.
-  const users = dependents.filter((other) => !twins.includes(other)).map((other) => settingsOf(other.service));
+  const users = dependents.filter((other) => !twins.includes(other)).map((other) => launchSettings(other.service));
   const named = isDialled(member) ? [] : portsNamedIn([calls.map(({ exec }) => exec), users], declared, member);
   const known = [...new Set([...named, ...declared])].slice(0, PORTS_MAX);
 
-  const used = namesIn(settingsOf(service));
+  const used = namesIn(launchSettings(service));
   const client = typeof given === 'object' ? given.client : (given ?? known[0] ?? FREE_PORT);
   const peer = used.includes('peerPort') ? (known.find((port) => port !== client) ?? FREE_PORT + 1) : client;
   const status = used.includes('statusPort') && { status: FREE_PORT + 2 };
@@ -61,13 +61,13 @@ function haveOneImage(a: Member, b: Member): boolean {
   return a.image !== undefined && (a.image.digest === b.image?.digest || originOf(a) === originOf(b));
 }
 
-function settingsOf({ command, entrypoint, env, files }: ServiceDefinition): unknown[] {
+function launchSettings({ command, entrypoint, env, files }: ServiceDefinition): unknown[] {
   return [command, entrypoint, env, files];
 }
 
 /** Those of `ports` that stand alone, or behind a name of this service. */
 function portsNamedIn(settings: readonly unknown[], ports: readonly number[], member: Member): number[] {
-  const hosts = [undefined, 'localhost', '127.0.0.1', '0.0.0.0', ...hostsOf(member)];
+  const hosts = [undefined, 'localhost', '127.0.0.1', '0.0.0.0', ...memberHostNames(member)];
   const own = addressesIn(settings).filter(({ host }) => hosts.includes(host));
   return ports.filter((port) => own.some((address) => address.port === port));
 }
@@ -77,7 +77,7 @@ function addressesIn(settings: readonly unknown[]): { readonly host: string | un
   return [...found].map(([, host, port]) => ({ host, port: Number(port) }));
 }
 
-function hostsOf({ name, service }: Member): readonly string[] {
+function memberHostNames({ name, service }: Member): readonly string[] {
   const { aliases = [name], naming } = service;
   return withNetworks([...aliases, ...(naming?.containers ?? [])], naming);
 }
@@ -86,16 +86,16 @@ function hostsOf({ name, service }: Member): readonly string[] {
 function isWorkerBeside(member: Member, twins: readonly Member[], dependents: readonly Member[]): boolean {
   const { service, image } = member;
   if (portsNamedIn([service.entrypoint, service.command], image?.tcpPorts ?? [], member).length > 0) return false;
-  const addressed = addressesIn(dependents.map((other) => settingsOf(other.service)));
-  if (addressed.some(({ host = '' }) => hostsOf(member).includes(host))) return false;
+  const addressed = addressesIn(dependents.map((other) => launchSettings(other.service)));
+  if (addressed.some(({ host = '' }) => memberHostNames(member).includes(host))) return false;
   const serves = (twin: Member): boolean =>
     isDialled(twin) || (twin.service.exposed ?? []).length > 0 || (twin.service.command ?? twin.service.entrypoint) === undefined;
-  return twins.some((twin) => serves(twin) && programOf(twin) !== programOf(member));
+  return twins.some((twin) => serves(twin) && commandBeforeOptions(twin) !== commandBeforeOptions(member));
 }
 
 /** The words before the first long option. */
-function programOf({ service: { entrypoint = [], command = [] }, image }: Member): string {
-  const own = [...wordsOf(entrypoint), ...(typeof command === 'function' ? [] : wordsOf(command))].join(' ');
+function commandBeforeOptions({ service: { entrypoint = [], command = [] }, image }: Member): string {
+  const own = [...splitCommandWords(entrypoint), ...(typeof command === 'function' ? [] : splitCommandWords(command))].join(' ');
   const line = own === '' || own.startsWith('-') ? (image?.command ?? []).join(' ') : own;
   return line.replace(/ --.*/s, '');
 }

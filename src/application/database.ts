@@ -14,8 +14,8 @@ import {
 } from '../core/index.ts';
 import { readInputFile } from '../suite/index.ts';
 import type { ServiceDefinition } from '../system/index.ts';
-import { type Place, partsOf, urlOf } from './addresses.ts';
-import { fill, wordsOf } from './templates.ts';
+import { type Place, serviceUrl, splitAddress } from './addresses.ts';
+import { fill, splitCommandWords } from './templates.ts';
 
 const RETRY_MS = 100;
 /** In the state of the run: the service's database exists. */
@@ -92,7 +92,7 @@ export class Database {
   #isPrimary(address: string, signal: AbortSignal, isPrepared: boolean): Promise<boolean> {
     const creation = this.#creation();
     const own = this.#urlAt(address);
-    const other = creation && fill(creation.url, partsOf(address));
+    const other = creation && fill(creation.url, splitAddress(address));
     const urls: Urls = other === undefined ? [own] : isPrepared ? [own, other] : [other, own];
     return this.#inSession(urls, signal, (session) => session.isPrimary());
   }
@@ -102,7 +102,7 @@ export class Database {
     const creation = this.#creation();
     if (creation === undefined) return;
     const { url, statement, unless } = creation;
-    await this.#inSession([fill(url, partsOf(address)), this.#urlAt(address)], signal, async (session, opened) => {
+    await this.#inSession([fill(url, splitAddress(address)), this.#urlAt(address)], signal, async (session, opened) => {
       if (opened === this.#urlAt(address)) return;
       const found = unless === undefined ? [] : await session.query([unless]);
       if (!Array.isArray(found) || found.length === 0) await session.query([statement]);
@@ -115,7 +115,7 @@ export class Database {
   }
 
   #urlAt(address: string): string {
-    return urlOf(this.#service, this.#shipped, address);
+    return serviceUrl(this.#service, this.#shipped, address);
   }
 
   async #inSession<Result>(
@@ -143,6 +143,6 @@ export class Database {
 /** A SQL server takes a whole file at once. Any other schema has one command on each line, or a comment. */
 function commandsIn(schema: string, { language }: Driver): string[][] {
   if (language === 'sql') return [[schema]];
-  const lines = schema.split('\n').map(wordsOf);
+  const lines = schema.split('\n').map(splitCommandWords);
   return lines.filter((words) => words[0]?.startsWith('#') === false);
 }

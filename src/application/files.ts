@@ -20,7 +20,7 @@ export function withFiles(definition: ApplicationDefinition, folder: string, ref
   const isPlaceholder = (name: string): boolean => nodePlaceholders.includes(name) || owners.some((owner) => name.startsWith(`${owner}.`));
   const services = Object.entries(definition.services).map(([name, service]) => {
     const files = Object.entries(service.files ?? {}).map(([file, given]) => {
-      const text = textOf(given, folder, (message, ...more) =>
+      const text = readServiceFile(given, folder, (message, ...more) =>
         refuse([{ code: 'bad-value', path: ['services', name, 'files', file, ...more], message }]),
       );
       return [file, withPlaceholders(text, isPlaceholder)];
@@ -30,7 +30,7 @@ export function withFiles(definition: ApplicationDefinition, folder: string, ref
   return { ...definition, services: Object.fromEntries(services) };
 }
 
-function textOf(
+function readServiceFile(
   file: NonNullable<ServiceDefinition['files']>[string],
   folder: string,
   fail: (message: string, ...path: Path) => void,

@@ -100,7 +100,7 @@ export class FilterControl {
   #operand(operand: Expression, row: Row): Kind | undefined {
     if (operand instanceof FilterQuery) this.#query(operand, row, operand.path.segments.length);
     if (operand instanceof FunctionExtension) this.#function(operand, row);
-    return kindOf(evaluate(operand, row));
+    return classifyValue(evaluate(operand, row));
   }
 
   #function(call: jsonpath.expressions.FunctionExtension, row: Row): void {
@@ -137,7 +137,7 @@ function evaluate(expression: Expression, row: Row): unknown {
 }
 
 /** Undefined for null and for no value. */
-function kindOf(value: unknown): Kind | undefined {
+function classifyValue(value: unknown): Kind | undefined {
   if (typeof value === 'string') return 'a text';
   if (typeof value === 'number') return 'a number';
   if (typeof value === 'boolean') return 'a truth value';

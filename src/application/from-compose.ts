@@ -8,7 +8,7 @@ import { reservedNames } from '../suite/index.ts';
 import type { ActionDefinition, ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
 import { mountsIn } from './compose-mounts.ts';
 import { driverOf } from './database.ts';
-import { mountsOf, queriesOf } from './images.ts';
+import { queriesOf, resolveMounts } from './images.ts';
 import type { ApplicationSource } from './source.ts';
 import { literally } from './templates.ts';
 
@@ -46,7 +46,7 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
       env: { ...base.env, ...changes.env },
       url: changes.url ?? configuredUrl(service, changes, shipped),
       data: base.data && [...base.data, ...(changes.data ?? [])],
-      mounts: base.mounts && [...mountsOf(base, folder), ...mountsOf(changes, folder)],
+      mounts: base.mounts && [...resolveMounts(base, folder), ...resolveMounts(changes, folder)],
     });
     const needed = { needs: [...(needs.get(name) ?? []), ...(changes.needs ?? [])] };
     services.set(nameOf(name), changes.use === undefined ? { ...base, ...changes, ...added, ...needed } : { ...changes, ...needed });
@@ -93,13 +93,13 @@ function variablesOfEntrypoint({ environment, mounts }: ComposeService, { env = 
   for (const [name, value] of Object.entries(env)) if (typeof value === 'string' || typeof value === 'number') variables[name] = `${value}`;
   for (const [name, path] of Object.entries(variables)) {
     const mount = mounts.find(({ target }) => name.endsWith('_FILE') && target === path);
-    const text = mount && textOf(mount);
+    const text = mount && readMountText(mount);
     if (text !== undefined) variables[name.replace(/_FILE$/, '')] ||= text.replace(/\n+$/, '');
   }
   return variables;
 }
 
-function textOf(mount: Mount): string | undefined {
+function readMountText(mount: Mount): string | undefined {
   if (mount.type === 'bind') return orUndefined(() => readFileSync(mount.source, 'utf8'));
   return mount.type === 'text' ? mount.text : undefined;
 }

@@ -6,10 +6,10 @@ import { type ContainerOptions, defined, FaultlineError, type Mount, type Ms } f
 import { type Image, openImage, referenceFrom, userOf } from '../images/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, ServiceDefinition } from '../system/index.ts';
-import { isDialled, type Member, portsOf } from './container-ports.ts';
+import { inferContainerPorts, isDialled, type Member } from './container-ports.ts';
 import { withSharedDisks } from './shared-disks.ts';
 import type { ApplicationSource } from './source.ts';
-import { stepsOf } from './steps.ts';
+import { actionSteps } from './steps.ts';
 import { literally, namesIn } from './templates.ts';
 
 /** A first start may initialize a database. */
@@ -23,7 +23,7 @@ export async function withImages(
   refuse: ApplicationSource['refuse'],
 ): Promise<ApplicationDefinition> {
   const { services, actions = {}, invariants = {} } = definition;
-  const steps = Object.values(actions).flatMap((action) => stepsOf(action).map((step) => ({ service: action.service, ...step })));
+  const steps = Object.values(actions).flatMap((action) => actionSteps(action).map((step) => ({ service: action.service, ...step })));
   const calls = [...steps, ...queriesOf(invariants)];
   const fail = (path: Path, message: string): undefined => void refuse([{ code: 'bad-value', path: ['services', ...path], message }]);
   const members: Member[] = [];
@@ -35,7 +35,7 @@ export async function withImages(
         { code: 'bad-value', path: ['compose'], message: `the service ${name}: ${error.message}\n${adviceFor(service)}` },
       ]);
     });
-    for (const mount of mountsOf(service, folder))
+    for (const mount of resolveMounts(service, folder))
       if (mount.type === 'bind' && !existsSync(mount.within ?? mount.source))
         fail([name, 'mounts', mount.target], `expected a path that exists, got ${mount.source}`);
     members.push({ name, service, image, calls: calls.filter((call) => call.service === name) });
@@ -44,7 +44,7 @@ export async function withImages(
     const { name, service, image } = member;
     const own = { ...service, ...(image && ofImage(service, image)) };
     if (service.use !== undefined || (image === undefined && service.exposed === undefined)) return [name, own];
-    const network = portsOf(member, members);
+    const network = inferContainerPorts(member, members);
     if (network.worker && isDialled(member)) fail([name], 'expected `ports`, because an action or a query dials it, and it exposes none');
     return [name, { aliases: [name], ...own, ...network }];
   });
@@ -59,10 +59,10 @@ export function queriesOf(invariants: ApplicationDefinition['invariants'] = {}):
 /** What a command of this service needs to run in its container. */
 export function containerOf(service: ServiceDefinition, folder: string): ContainerOptions {
   const { image, user, data } = service;
-  return defined({ image, user, data, mounts: mountsOf(service, folder) });
+  return defined({ image, user, data, mounts: resolveMounts(service, folder) });
 }
 
-export function mountsOf({ mounts = [] }: ServiceDefinition, folder: string): readonly Mount[] {
+export function resolveMounts({ mounts = [] }: ServiceDefinition, folder: string): readonly Mount[] {
   if (Array.isArray(mounts)) return mounts;
   return Object.entries(mounts).map(([target, source]) => ({ type: 'bind', target, source: resolve(folder, source) }));
 }

@@ -13,9 +13,9 @@ import { withCompose } from './from-compose.ts';
 import { withImages } from './images.ts';
 import { mistakesOf } from './mistakes.ts';
 import { runFieldsOf } from './run-fields.ts';
-import { servicesOf } from './services.ts';
+import { buildServices } from './services.ts';
 import type { ApplicationSource } from './source.ts';
-import { actionsWorkload, invariantsOf } from './workload.ts';
+import { actionsWorkload, parseInvariants } from './workload.ts';
 
 export { serviceNameOf } from './from-compose.ts';
 export { applicationJsonSchema } from './schema.ts';
@@ -41,7 +41,7 @@ export async function resolveApplication(source: ApplicationSource, from: string
     source.refuse(checkFields(fields).map((message) => ({ code: 'bad-value', path, message })));
     return completeFields(fields);
   };
-  const services = servicesOf(definition, place, checkAndComplete, mistakesOf(source));
+  const services = buildServices(definition, place, checkAndComplete, mistakesOf(source));
   const [first, ...others] = services.map(({ fields, layout }) => resolveService(fields, layout, from));
   if (first === undefined) throw new Error('expected the check to refuse a system without services');
   const ofRun = checkAndComplete(runFieldsOf(definition, from, source.refuse), []);
@@ -50,7 +50,7 @@ export async function resolveApplication(source: ApplicationSource, from: string
     system: { ...resolveRun({ ...withWorkloads(ofRun, definition, shipped), faults }, from), services: [first, ...others] },
     define(exported) {
       const again = exported === undefined ? undefined : withFiles(exported as ApplicationDefinition, place.folder, source.refuse);
-      const simulated = again === undefined ? services : servicesOf(again, place, completeFields, mistakesOf(source));
+      const simulated = again === undefined ? services : buildServices(again, place, completeFields, mistakesOf(source));
       return (name) => simulated.find(({ fields }) => fields.name === name)?.fields ?? {};
     },
   };
@@ -59,7 +59,7 @@ export async function resolveApplication(source: ApplicationSource, from: string
 /** Actions are the only workload of their system. Without them, the shipped system that takes the clients brings its workloads. */
 function withWorkloads(ofRun: System, definition: ApplicationDefinition, shipped: Systems): System {
   if (definition.actions !== undefined) {
-    const workload = actionsWorkload(definition.actions, invariantsOf(definition));
+    const workload = actionsWorkload(definition.actions, parseInvariants(definition));
     return { ...ofRun, workloads: [workload], onlyWorkloads: [workload.name] };
   }
   const use = Object.values(definition.services).find(({ clients, client }) => clients ?? client !== undefined)?.use;

@@ -35,7 +35,7 @@ export function whyNoPath(path: string): string | undefined {
 export function pick(value: Json, path: string): Json | undefined {
   const query = compile(path, value);
   const parent = parentOf(query, value);
-  return parent === undefined || query.singularQuery() ? parent : valuesOf(query, value);
+  return parent === undefined || query.singularQuery() ? parent : queryValues(query, value);
 }
 
 /** What the first filter of a path chooses from. Undefined if the path has no filter. */
@@ -45,12 +45,12 @@ export function filteredPartOf(value: Json, path: string): Json | undefined {
 }
 
 function parentOf(query: JSONPathQuery, root: Json): Json | undefined {
-  return valuesOf(new JSONPathQuery(environment, query.segments.slice(0, singularLength(query))), root)[0];
+  return queryValues(new JSONPathQuery(environment, query.segments.slice(0, singularLength(query))), root)[0];
 }
 
 /** Every value that the path selects. */
 export function matchesOf(value: Json, path: string): Json[] {
-  return valuesOf(compile(path, value), value);
+  return queryValues(compile(path, value), value);
 }
 
 /** Fills in the placeholders of a path, so that no value is read as its syntax. */
@@ -81,7 +81,7 @@ export function compile(path: string, root: Json): JSONPathQuery {
   const query = environment.compile(withoutLeadingZeros(path));
   for (const expression of query.segments.flatMap(filtersOf).flatMap(withParts)) {
     // The library accepts `!@.a == 1` and `0 < @.a < 9`, which never match.
-    if (expression instanceof InfixExpression && !expression.logical && partsOf(expression).some(isCondition))
+    if (expression instanceof InfixExpression && !expression.logical && subexpressions(expression).some(isCondition))
       throw new Error(`expected values on both sides of ${expression.operator}`);
     // In a filter within a filter, the library would take the outer row for `$`.
     if (expression instanceof RootQuery) expression.evaluate = () => expression.path.query(root as JSONValue);
@@ -102,10 +102,10 @@ export function filtersOf({ selectors }: jsonpath.JSONPathSegment): Expression[]
 }
 
 function withParts(expression: Expression): Expression[] {
-  return [expression, ...partsOf(expression).flatMap(withParts)];
+  return [expression, ...subexpressions(expression).flatMap(withParts)];
 }
 
-function partsOf(expression: Expression): Expression[] {
+function subexpressions(expression: Expression): Expression[] {
   if (expression instanceof InfixExpression) return [expression.left, expression.right];
   if (expression instanceof PrefixExpression) return [expression.right];
   if (expression instanceof FunctionExtension) return expression.args;
@@ -123,7 +123,7 @@ export function singularLength({ segments }: JSONPathQuery): number {
 }
 
 /** The library's eager `query` overflows the stack on a long list. */
-function valuesOf(query: JSONPathQuery, root: Json): Json[] {
+function queryValues(query: JSONPathQuery, root: Json): Json[] {
   return Array.from(query.lazyQuery(root as JSONValue), ({ value }) => value as Json);
 }
 

@@ -11,7 +11,7 @@ import type { MistakeAt } from './mistakes.ts';
 import { pick } from './paths.ts';
 import { showAnswer } from './sessions.ts';
 import { fill } from './templates.ts';
-import { keyOf } from './turnover.ts';
+import { rowKey } from './turnover.ts';
 import type { Invariant } from './workload.ts';
 
 const CONTROL_ID = FIRST_ACTION_ID - 18;
@@ -143,7 +143,7 @@ export class Query {
     }
     const mayCount = hash?.some(([field, each]) => (integerIn(each) ?? 0) > 1 && String(each) !== field) === true;
     const doubt = 'gave a hash whose values may count the effects: use HKEYS if they do not, and HGET with {id} if they do';
-    return { count: rows.length, rows: rows.map(keyOf), ...(mayCount && query.returns === undefined && { doubt }) };
+    return { count: rows.length, rows: rows.map(rowKey), ...(mayCount && query.returns === undefined && { doubt }) };
   }
 
   #doubtAboutFilter({ json }: Answer): string | undefined {

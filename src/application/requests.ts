@@ -30,17 +30,24 @@ export interface RequestContext {
 }
 
 /** `line`: the method and the path. A header of the call replaces one of the service, whatever the case of its name. */
-export function requestOf(line: string, call: Omit<CallDefinition, 'service'>, values: CallValues, context: RequestContext): Request {
+export function buildHttpRequest(
+  line: string,
+  call: Omit<CallDefinition, 'service'>,
+  values: CallValues,
+  context: RequestContext,
+): Request {
   const { origins = {} } = context;
   const [method = ''] = line.split(' ');
   const template = line.slice(method.length).trim();
-  const bytes = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, origins[name]?.bytes ?? bytesOf(String(value))]));
+  const bytes = Object.fromEntries(
+    Object.entries(values).map(([name, value]) => [name, origins[name]?.bytes ?? utf8ByteString(String(value))]),
+  );
   const [link = ''] = namesIn(template);
   const path = template.startsWith('{')
-    ? targetOf(escapedPath(fill(bytesOf(template), bytes), 'latin1'), origins[link]?.path)
+    ? linkPathAndQuery(escapedPath(fill(utf8ByteString(template), bytes), 'latin1'), origins[link]?.path)
     : fill(template, values, encodeURIComponent);
   const given = Object.entries({ ...lowerCase(context.headers), ...lowerCase(call.headers ?? {}) });
-  const headers = Object.fromEntries(given.map(([name, value]) => [name, fill(bytesOf(value), bytes)]));
+  const headers = Object.fromEntries(given.map(([name, value]) => [name, fill(utf8ByteString(value), bytes)]));
   const cookie = [headers['cookie'] ?? [], context.cookies.headerFor(path) ?? []].flat().join('; ');
   const type = headers['content-type'] ?? (call.form === undefined ? undefined : FORM_TYPE);
   return {
@@ -49,12 +56,12 @@ export function requestOf(line: string, call: Omit<CallDefinition, 'service'>, v
     acceptsText: true,
     wantsRaw: true,
     headers: { ...headers, ...(cookie !== '' && { cookie }), ...(type !== undefined && { 'content-type': type }) },
-    ...bodyOf(call.form ?? call.body, type, values),
+    ...encodeRequestBody(call.form ?? call.body, type, values),
   };
 }
 
 /** The UTF-8 of a text, with one character for each byte, as headers have it. */
-export function bytesOf(text: string): string {
+export function utf8ByteString(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 
@@ -65,36 +72,38 @@ export function textOfHeader(bytes: string): string {
 }
 
 /** Resolves a link in the answer to a request for `path`. Null if it is no link. */
-export function urlOf(link: string, path = '/'): URL | null {
+export function resolveLink(link: string, path = '/'): URL | null {
   return URL.parse(link, `${SITE}${path}`);
 }
 
 /** Whether a `Location` leads to the expected place. Its host matters only if the expectation names one. */
 export function isSameLocation(found: string, expected: string, path: string | undefined): boolean {
-  const actual = urlOf(found, path);
-  const wanted = urlOf(expected, path);
+  const actual = resolveLink(found, path);
+  const wanted = resolveLink(expected, path);
   if (actual === null || wanted === null) return found === expected;
   if (wanted.origin !== SITE) return actual.href === wanted.href;
   return actual.pathname === wanted.pathname && actual.search === wanted.search && actual.hash === wanted.hash;
 }
 
 /** The path and query of a captured link. The request goes to the step's service, whichever host the link names. */
-function targetOf(link: string, path = '/'): string {
+function linkPathAndQuery(link: string, path = '/'): string {
   const { pathname, search } = new URL(link, `${SITE}${path}`);
   return pathname + search;
 }
 
 /** A body is JSON, unless the call has its own `Content-Type`: then a text is sent as it is, and a map may be a form. */
-function bodyOf(body: Json | undefined, type: string | undefined, values: CallValues): Pick<Request, 'body' | 'text'> {
+function encodeRequestBody(body: Json | undefined, type: string | undefined, values: CallValues): Pick<Request, 'body' | 'text'> {
   if (body === undefined) return {};
   if (typeof body === 'string' && type !== undefined) return { text: fill(body, values) };
   const filled = fillJson(body, values);
   if (!isJsonObject(filled) || type?.toLowerCase().startsWith(FORM_TYPE) !== true) return { body: filled };
-  const fields = Object.entries(filled).flatMap(([name, value]) => [value].flat().map((each): [string, string] => [name, textOf(each)]));
+  const fields = Object.entries(filled).flatMap(([name, value]) =>
+    [value].flat().map((each): [string, string] => [name, formatFormValue(each)]),
+  );
   return { text: new URLSearchParams(fields).toString() };
 }
 
-function textOf(value: Json): string {
+function formatFormValue(value: Json): string {
   return typeof value === 'string' ? value : value === null ? '' : JSON.stringify(value);
 }
 

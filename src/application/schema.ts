@@ -90,11 +90,11 @@ export function isOnlyOfServices(key: string): boolean {
 function keysOfTable(scope: 'service' | 'run', isModule: boolean): Keys {
   const rows = [...fields].filter(([, field]) => (field.scope === 'service') === (scope === 'service'));
   return Object.fromEntries(
-    rows.flatMap(([name, { yaml }]) => (yaml === undefined ? [] : [[name, [schemaOf(yaml.form, isModule), yaml.about]]])),
+    rows.flatMap(([name, { yaml }]) => (yaml === undefined ? [] : [[name, [yamlFormSchema(yaml.form, isModule), yaml.about]]])),
   );
 }
 
-function schemaOf(form: YamlForm, isModule: boolean): z.ZodType {
+function yamlFormSchema(form: YamlForm, isModule: boolean): z.ZodType {
   if (typeof form !== 'string') return z.enum(form);
   const forms = {
     sentence: z.string(),

@@ -70,19 +70,19 @@ function isOnlyData(script: string, name: string, values: Drawn): boolean {
 /** The interpreter may stand anywhere, as in `timeout 5 sh -c`. */
 export function scriptsIn(words: readonly string[]): string[] {
   return words.flatMap((word, i) => {
-    const interpreter = interpreterOf(word);
+    const interpreter = findInterpreter(word);
     return interpreter === undefined ? [] : scriptsOf(interpreter, words.slice(i + 1));
   });
 }
 
 /** Completes the sentence "expected ..." for a placeholder that must leave the script of this command. */
 export function adviceFor(words: readonly string[], placeholder: string): string {
-  if (words.some((word) => interpreterOf(word)?.readsSql))
+  if (words.some((word) => findInterpreter(word)?.readsSql))
     return `${placeholder} as a parameter, not in a script: replace the command, as in sql: 'insert into t values (${placeholder})'`;
   return `${placeholder} as an argument, not in a script, as in [sh, -c, 'work "$1"', sh, '${placeholder}']`;
 }
 
-function interpreterOf(word: string): Interpreter | undefined {
+function findInterpreter(word: string): Interpreter | undefined {
   return interpreters.find(({ name }) => name.test(word.slice(word.lastIndexOf('/') + 1)));
 }
 

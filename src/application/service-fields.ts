@@ -19,12 +19,12 @@ import { Database, driverOf } from './database.ts';
 import { withFilled } from './files.ts';
 import { containerOf } from './images.ts';
 import { isOnlyOfServices } from './schema.ts';
-import { fillJson, namesIn, programOf, wordsOf } from './templates.ts';
+import { fillCommand, fillJson, namesIn, splitCommandWords } from './templates.ts';
 
 const whoServesByName: Readonly<Record<string, WhoServes>> = { majority, all: allTogether, any: ({ up }) => (up.length > 0 ? [up] : []) };
 
 /** Unknown keys stay in the result, so that the check of the fields refuses them. */
-export function fieldsOf(name: string, service: ServiceDefinition, place: Place): Partial<System> {
+export function buildSystemFields(name: string, service: ServiceDefinition, place: Place): Partial<System> {
   const driver = driverOf(service, place.shipped);
   const database = driver && new Database(service, driver, place);
   const defaults = service.use === undefined ? commandFields(service, database, place) : shippedFields(service.use, service, place);
@@ -55,8 +55,8 @@ function expandedFields(name: string, service: ServiceDefinition, defaults: Part
   const hasOwnStatus = defaults.readStatus !== undefined || speaks !== undefined;
   return defined({
     ports: typeof ports === 'number' ? { client: ports, peer: ports } : ports,
-    ready: probeOf(ready, folder),
-    status: probeOf(status ?? (hasOwnStatus ? undefined : ready), folder),
+    ready: buildProbe(ready, folder),
+    status: buildProbe(status ?? (hasOwnStatus ? undefined : ready), folder),
     converged: typeof converged === 'object' ? sameStatus(...converged) : converged,
     logPatterns: logPatterns && [...(defaults.logPatterns ?? []), ...logPatterns.map((pattern) => new RegExp(pattern))],
     whoServes: typeof whoServes === 'string' ? whoServesByName[whoServes] : whoServes,
@@ -65,7 +65,7 @@ function expandedFields(name: string, service: ServiceDefinition, defaults: Part
       typeof setUp === 'function' || setUp === undefined
         ? setUp
         : (launch: NodeLaunch, cluster: RunningCluster) =>
-            cluster.run(launch.node, commandOf(setUp, { ...service, entrypoint: [] }, launch, place)),
+            cluster.run(launch.node, buildNodeCommand(setUp, { ...service, entrypoint: [] }, launch, place)),
   });
 }
 
@@ -100,7 +100,7 @@ function commandFields(service: ServiceDefinition, database: Database | undefine
     const listens = { client, peer: used.includes('peerPort') ? peer : client, status: used.includes('statusPort') ? status : client };
     const pid1 = service.hasInit === true ? 'init' : 'program';
     return {
-      ...commandOf(command ?? [], service, given, place),
+      ...buildNodeCommand(command ?? [], service, given, place),
       ...(image !== undefined && { pid1 }),
       ...(service.ports === undefined && { listens }),
     };
@@ -121,7 +121,7 @@ function noClient(): never {
   throw new Error('expected a service that takes clients');
 }
 
-function commandOf(
+function buildNodeCommand(
   command: NonNullable<ServiceDefinition['command']>,
   service: ServiceDefinition,
   given: NodeLaunch,
@@ -134,19 +134,23 @@ function commandOf(
     const filled = fillJson(typeof value === 'function' ? value(launch) : value, launch.values);
     return [name, filled === null ? '' : typeof filled === 'string' ? filled : JSON.stringify(filled)];
   });
-  const words = wordsOf(typeof command === 'function' ? command(launch) : command);
+  const words = splitCommandWords(typeof command === 'function' ? command(launch) : command);
   const program =
     image === undefined
-      ? programOf(words, launch.values, resolve(folder, cwd ?? '.'))
-      : { ...programOf([...wordsOf(entrypoint ?? ['']), ...words], launch.values), ...containerOf(service, folder), ...defined({ cwd }) };
+      ? fillCommand(words, launch.values, resolve(folder, cwd ?? '.'))
+      : {
+          ...fillCommand([...splitCommandWords(entrypoint ?? ['']), ...words], launch.values),
+          ...containerOf(service, folder),
+          ...defined({ cwd }),
+        };
   return withFilled({ ...program, env: Object.fromEntries(variables) }, service, launch);
 }
 
-function probeOf(probe: ServiceDefinition['ready'], folder: string): Probe | undefined {
+function buildProbe(probe: ServiceDefinition['ready'], folder: string): Probe | undefined {
   if (typeof probe === 'string') return { method: 'GET', path: probe, acceptsText: true };
   if (typeof probe !== 'object') return probe;
   // The harness fills in the command of a probe itself, and has other names for the ports.
   const values = { port: '{client}', peerPort: '{peer}', statusPort: '{status}', host: '{host}', node: '{node}' };
-  if ('exec' in probe) return { ...programOf(probe.exec, values), inContainer: true };
-  return 'command' in probe ? programOf(probe.command, values, folder) : probe;
+  if ('exec' in probe) return { ...fillCommand(probe.exec, values), inContainer: true };
+  return 'command' in probe ? fillCommand(probe.command, values, folder) : probe;
 }

@@ -3,18 +3,18 @@ import { defined, type ServiceLayout, type System, targetRoles } from '../core/i
 import { readCredentials } from '../network/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { ApplicationDefinition, ServiceDefinition } from '../system/index.ts';
-import { hasPort, type NeededService, type Place, urlOf, valuesOf } from './addresses.ts';
+import { hasPort, type NeededService, type Place, placeholderValues, serviceUrl } from './addresses.ts';
 import { callErrors } from './calls.ts';
 import { type Calls, createClient } from './client.ts';
 import { driverOf } from './database.ts';
 import { filePathsOf } from './files.ts';
 import type { MistakeAt } from './mistakes.ts';
 import { Scope } from './scope.ts';
-import { fieldsOf } from './service-fields.ts';
+import { buildSystemFields } from './service-fields.ts';
 import type { Target } from './sessions.ts';
 import { composedMounts } from './shared-disks.ts';
 import { settingsLike } from './spellings.ts';
-import { invariantsOf } from './workload.ts';
+import { parseInvariants } from './workload.ts';
 
 export interface Service {
   readonly fields: System;
@@ -24,13 +24,13 @@ export interface Service {
 /** Adds the defaults to the fields of a service. `path`: where the description has them, for a message about a mistake. */
 type Complete = (fields: object, path: Path) => System;
 
-export function servicesOf(definition: ApplicationDefinition, place: Place, complete: Complete, mistakeAt: MistakeAt): Service[] {
+export function buildServices(definition: ApplicationDefinition, place: Place, complete: Complete, mistakeAt: MistakeAt): Service[] {
   const { actions } = definition;
   const targets = new Map<string, Target>();
-  const calls = actions && { actions, invariants: invariantsOf(definition), targets, mistakeAt };
+  const calls = actions && { actions, invariants: parseInvariants(definition), targets, mistakeAt };
   return inOrderOfNeeds(definition.services).map(([name, service]) => {
-    const own = complete({ ...fieldsOf(name, service, place), name }, ['services', name]);
-    const nodes = nodesOf(name, service);
+    const own = complete({ ...buildSystemFields(name, service, place), name }, ['services', name]);
+    const nodes = nameReplicas(name, service);
     const layout = layoutOf(name, service, own, definition);
     const needed = neededBy(service, definition, place);
     const used = place.shipped.get(service.use ?? '');
@@ -40,12 +40,12 @@ export function servicesOf(definition: ApplicationDefinition, place: Place, comp
       hasLeader: layout.hasLeader,
       program: service.use ?? name,
       settingsOf: (ofRun) => ({ ...(used?.config ?? ofRun), ...settingsLike(used?.config ?? {}, service.config ?? {}) }),
-      valuesOf: (launch) => ({ ...valuesOf(launch, nodes, needed), ...filePathsOf(service, launch.dataFolder) }),
+      valuesOf: (launch) => ({ ...placeholderValues(launch, nodes, needed), ...filePathsOf(service, launch.dataFolder) }),
     });
     const scoped = scope.fields(own);
     // A shipped system has the faults for its sidecars already.
     const faults = scope.faults({ ...used?.catalog.faults, ...((used === undefined || 'faults' in service) && own.faults) });
-    targets.set(name, targetOf(service, scoped, nodes, place));
+    targets.set(name, buildCallTarget(service, scoped, nodes, place));
     return { fields: { ...scoped, ...(calls && callingFields(calls)), faults }, layout };
   });
 }
@@ -66,7 +66,7 @@ function inOrderOfNeeds(services: ApplicationDefinition['services']): [string, S
   return [...ordered];
 }
 
-function nodesOf(name: string, { replicas = 1 }: ServiceDefinition): string[] {
+function nameReplicas(name: string, { replicas = 1 }: ServiceDefinition): string[] {
   return Array.from({ length: replicas }, (_, i) => `${name}-${i + 1}`);
 }
 
@@ -75,7 +75,7 @@ function layoutOf(name: string, service: ServiceDefinition, fields: System, { ac
   const hasLeader = fields.readStatus !== undefined || (fields.traced && fields.observe !== undefined);
   const roles = [...targetRoles.filter((role) => hasLeader || !/^(?:leader|follower)/.test(role)), ...(fields.roles ?? [])];
   return {
-    nodes: nodesOf(name, service),
+    nodes: nameReplicas(name, service),
     needs: [...needs],
     runs: job ? 'job' : hasPort(service) ? 'server' : 'worker',
     takesClients: actions === undefined ? clients : Object.values(actions).some((action) => action.service === name),
@@ -99,18 +99,18 @@ function neededBy({ needs = [] }: ServiceDefinition, { services }: ApplicationDe
   return needs.flatMap((name) => {
     const service = services[name];
     if (service === undefined || service.job === true) return [];
-    return { name, nodes: nodesOf(name, service), urlAt: (address: string) => urlOf(service, shipped, address) };
+    return { name, nodes: nameReplicas(name, service), urlAt: (address: string) => serviceUrl(service, shipped, address) };
   });
 }
 
-function targetOf(service: ServiceDefinition, fields: System, nodes: readonly string[], { folder, shipped }: Place): Target {
+function buildCallTarget(service: ServiceDefinition, fields: System, nodes: readonly string[], { folder, shipped }: Place): Target {
   return {
     folder,
     nodes,
     login: service.login,
     headers: service.headers ?? {},
     driver: driverOf(service, shipped),
-    urlAt: (address) => urlOf(service, shipped, address),
+    urlAt: (address) => serviceUrl(service, shipped, address),
     credentialsFor: ({ config }) => readCredentials(fields.access?.(config) ?? {}),
   };
 }

@@ -7,7 +7,7 @@ import { answerText } from './call-texts.ts';
 import { type Answer, Caller, CallFailure, type CallOptions } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
 import { matchesOf, pick } from './paths.ts';
-import { Cookies, isSameLocation, type Origin, type Origins, textOfHeader, urlOf } from './requests.ts';
+import { Cookies, isSameLocation, type Origin, type Origins, resolveLink, textOfHeader } from './requests.ts';
 import { fill } from './templates.ts';
 
 const ANSWER_CHARS_MAX = 200;
@@ -53,8 +53,8 @@ export function expectedLocationOf({ expect = {} }: StepDefinition): Json | unde
 }
 
 /** Without a slash at its end. `base`: the path of the request whose answer has the link. */
-export function pathOf(link: string, base?: string): string | undefined {
-  return urlOf(link, base)?.pathname.replace(/\/$/, '');
+export function linkPath(link: string, base?: string): string | undefined {
+  return resolveLink(link, base)?.pathname.replace(/\/$/, '');
 }
 
 export class Session {
@@ -219,7 +219,7 @@ export class Session {
     const targets = [this.target.login ?? []]
       .flat()
       .flatMap(({ request }) => (typeof request === 'string' ? request.split(/ +/).at(-1) : []));
-    return location !== '' && targets.some((target = '') => pathOf(target) === pathOf(location, base));
+    return location !== '' && targets.some((target = '') => linkPath(target) === linkPath(location, base));
   }
 
   async #send(call: Omit<CallDefinition, 'service'>, values: CallValues, route: Route, headers: Target['headers']): Promise<Answer> {

@@ -6,7 +6,7 @@ import { existsSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Mount, SharedFolder } from '../core/index.ts';
 import type { ServiceDefinition } from '../system/index.ts';
-import { isEmptyFolder, sourceOf } from './compose-mounts.ts';
+import { isEmptyFolder, mountSource } from './compose-mounts.ts';
 
 type Services = Readonly<Record<string, ServiceDefinition>>;
 
@@ -22,7 +22,7 @@ interface Use {
 export function withSharedDisks(services: Services, volumesOf: (name: string) => readonly string[]): Services {
   const uses = Object.entries(services).flatMap(([name, service]) =>
     composedMounts(service).flatMap((mount): Use[] => {
-      const source = sourceOf(mount);
+      const source = mountSource(mount);
       return source === undefined ? [] : [{ name, service, mount, source }];
     }),
   );
@@ -56,7 +56,7 @@ function placed(name: string, service: ServiceDefinition, folders: ReadonlyMap<s
   const given = composedMounts(service);
   if (given.length === 0) return service;
   const mounts = given.flatMap((mount): Mount[] => {
-    const source = sourceOf(mount);
+    const source = mountSource(mount);
     if (source === undefined) return [mount];
     const [within, disk] = [...folders].find(([folder]) => folder === source || isInside(source, folder)) ?? [];
     if (within !== undefined && disk !== undefined)

@@ -19,10 +19,10 @@ import type { ActionDefinition, CallValues, StepDefinition } from '../system/ind
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
 import { fillPath } from './paths.ts';
-import { bytesOf, isSameLocation, type Origin, urlOf } from './requests.ts';
-import { expectedLocationOf, isLocation, onlyMatchOf, pathOf, type Session, showAnswer } from './sessions.ts';
+import { isSameLocation, type Origin, resolveLink, utf8ByteString } from './requests.ts';
+import { expectedLocationOf, isLocation, linkPath, onlyMatchOf, type Session, showAnswer } from './sessions.ts';
 import { fill, fillJson, namesIn } from './templates.ts';
-import { fieldsOf, fieldsOfLocation, storableName, Variants } from './variants.ts';
+import { fieldsOfLocation, flattenFields, storableName, Variants } from './variants.ts';
 
 /** The share of the steps with `retry` whose second attempt does not wait for the first, like a double click. */
 const OVERLAP_SHARE = 0.25;
@@ -56,7 +56,7 @@ interface Expectation {
 }
 
 /** An action without `steps` is its own only step. */
-export function stepsOf(action: ActionDefinition): readonly StepDefinition[] {
+export function actionSteps(action: ActionDefinition): readonly StepDefinition[] {
   return action.steps ?? [action];
 }
 
@@ -94,14 +94,14 @@ export class ActionCall {
   /** Rejects with a `CallFailure`, or with a mistake of the description. */
   async run(): Promise<void> {
     const action = this.#action;
-    for (const [i, step] of stepsOf(action).entries()) {
+    for (const [i, step] of actionSteps(action).entries()) {
       const at = ['actions', this.#name, ...(action.steps === undefined ? [] : ['steps', i])];
       const session = this.#context.sessionOf(step.service ?? action.service);
       const answer = await this.#attempts(step, i, session).catch((error: unknown) => Promise.reject(this.#ofAction(error)));
       this.#noteCarriedOut(step);
       this.isWritten =
         this.#mayHaveEffect &&
-        stepsOf(action)
+        actionSteps(action)
           .slice(i + 1)
           .every(isSafe);
       this.#noteRedirect(step, answer);
@@ -120,8 +120,8 @@ export class ActionCall {
 
   #noteVariants(step: StepDefinition, index: number, { status, json, headers, path }: Answer): void {
     if (status === undefined || readsBody(step) || expectedLocationOf(step) !== undefined) return;
-    const location = status < 300 ? null : urlOf(headers?.['location']?.[0] ?? '', path);
-    const fields = location === null ? fieldsOf(json, this.#values) : fieldsOfLocation(location, this.#values);
+    const location = status < 300 ? null : resolveLink(headers?.['location']?.[0] ?? '', path);
+    const fields = location === null ? flattenFields(json, this.#values) : fieldsOfLocation(location, this.#values);
     const place = this.#action.steps === undefined ? '' : ` in step ${index + 1}`;
     for (const [name, variant] of this.#seenOf(step).variants.numbersOf(fields)) this.variants.set(name + place, variant);
   }
@@ -129,7 +129,7 @@ export class ActionCall {
   /** The status, with the shape of the answer if that differs from the first one. */
   #noteShape(step: StepDefinition, answer: Answer): string | number {
     if (answer.status === undefined || readsBody(step)) return answer.status ?? 'ok';
-    const shape = shapeOf(answer);
+    const shape = describeAnswerShape(answer);
     const seen = this.#seenOf(step);
     seen.shape ??= shape;
     if (shape === seen.shape) return answer.status;
@@ -145,7 +145,7 @@ export class ActionCall {
   #noteRedirect(step: StepDefinition, { status = 0, headers, path }: Answer): void {
     const [location] = headers?.['location'] ?? [];
     if (status < 300 || location === undefined || expectedLocationOf(step) !== undefined) return;
-    const segments = (pathOf(location, path) ?? '').split('/');
+    const segments = (linkPath(location, path) ?? '').split('/');
     this.redirects.push(segments.map((segment) => (/\d/.test(segment) ? '*' : segment)).join('/') || '/');
   }
 
@@ -213,7 +213,7 @@ export class ActionCall {
   async #attempt(step: StepDefinition, session: Session, node: NodeId): Promise<Answer> {
     const line = this.log.length;
     const note = (result: string | number): void => {
-      this.log[line] = `${titleOf(step)} at ${node}: ${result}`;
+      this.log[line] = `${stepTitle(step)} at ${node}: ${result}`;
     };
     note('still open');
     try {
@@ -304,18 +304,20 @@ export class ActionCall {
 
   /** HTTP gives headers no encoding (RFC 9110, 5.5), so a server may read the UTF-8 that this action has sent in one as ISO 8859-1. */
   #isHeaderAsLatin1(found: Json | undefined, expected: Json, { target }: Session): boolean {
-    const templates = [target, ...stepsOf(this.#action)].flatMap(({ headers = {} }) => Object.values(headers));
+    const templates = [target, ...actionSteps(this.#action)].flatMap(({ headers = {} }) => Object.values(headers));
     const sent = [...templates, ...namesIn(templates).map((name) => this.#values[name])].join();
-    const misread = JSON.stringify(expected).replace(/\P{ASCII}+/gu, (letters) => (sent.includes(letters) ? bytesOf(letters) : letters));
+    const misread = JSON.stringify(expected).replace(/\P{ASCII}+/gu, (letters) =>
+      sent.includes(letters) ? utf8ByteString(letters) : letters,
+    );
     return found !== undefined && isExpected(found, JSON.parse(misread));
   }
 }
 
 function wrongAnswer(step: StepDefinition, source: string, found: unknown, expected: unknown): CallFailure {
-  return new CallFailure('unexpected', `${titleOf(step)} answered ${showAnswer(found)} for ${source}, not ${showAnswer(expected)}`);
+  return new CallFailure('unexpected', `${stepTitle(step)} answered ${showAnswer(found)} for ${source}, not ${showAnswer(expected)}`);
 }
 
-function titleOf({ request, sql, redis, command, exec }: StepDefinition): string {
+function stepTitle({ request, sql, redis, command, exec }: StepDefinition): string {
   const [first] = [request ?? sql ?? redis ?? command ?? exec ?? 'call'].flat();
   return typeof first === 'string' ? first.slice(0, 60) : 'call';
 }
@@ -326,7 +328,7 @@ function readsBody({ expect = {}, capture = {} }: StepDefinition): boolean {
 }
 
 /** The names of an answer's fields, and its truth values. Other values may be secrets. */
-function shapeOf({ json, isEmpty }: Answer): string {
+function describeAnswerShape({ json, isEmpty }: Answer): string {
   if (isEmpty === true) return 'no body';
   if (!isJsonObject(json)) return 'a body';
   const fields = Object.entries(json).flatMap(([name, value]) => {

@@ -66,15 +66,15 @@ function valueNamed(name: string, values: CallValues): CallValues[string] {
 }
 
 /** The program and arguments of a command line, with its placeholders filled in. Without `cwd`, the program is in a container. */
-export function programOf(command: Words, values: CallValues, cwd?: string): ProgramCommand {
-  const [file = '', ...args] = wordsOf(command).map((word) => fill(word, values));
+export function fillCommand(command: Words, values: CallValues, cwd?: string): ProgramCommand {
+  const [file = '', ...args] = splitCommandWords(command).map((word) => fill(word, values));
   return cwd === undefined ? { file, args } : { file: file.includes('/') ? resolve(cwd, file) : file, args, cwd };
 }
 
 const quoted = /'([^']*)'|"((?:[^"\\]|\\.)*)"/gs;
 
 /** Splits at spaces outside quotes. */
-export function wordsOf(command: Words): string[] {
+export function splitCommandWords(command: Words): string[] {
   if (typeof command !== 'string') return command.map(String);
   const words = command.match(/(?:'[^']*'|"(?:[^"\\]|\\.)*"|\S)+/gs) ?? [];
   return words.map((word) => word.replace(quoted, (_all, single?: string, double = '') => single ?? double.replace(/\\(["\\])/g, '$1')));

@@ -10,7 +10,7 @@ export class Turnover {
 
   /** Returns whether rows have left the list since the previous answer, as far as is known for good. */
   hasProgressed(rows: readonly Json[]): boolean {
-    const keys = rows.map(keyOf);
+    const keys = rows.map(rowKey);
     const left = this.#previous.filter((key) => !keys.includes(key));
     this.#hasRowReturned ||= keys.some((key) => this.#gone.has(key));
     for (const key of left) this.#gone.add(key);
@@ -20,7 +20,7 @@ export class Turnover {
 }
 
 /** The field `id` of a row, or else its first column. */
-export function keyOf(row: Json): string {
+export function rowKey(row: Json): string {
   const [first = row] = Array.isArray(row) || isJsonObject(row) ? Object.values(row) : [];
   return String(isJsonObject(row) ? (row['id'] ?? first) : first);
 }

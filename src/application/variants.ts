@@ -35,19 +35,19 @@ export class Variants {
 }
 
 /** The values of a body by their paths, the outer ones first. What only repeats the values of the call is left out. */
-export function fieldsOf(json: Json, sent: CallValues, path = '$', depth = 0): Field[] {
+export function flattenFields(json: Json, sent: CallValues, path = '$', depth = 0): Field[] {
   if (typeof json === 'string') return [[path, Object.values(sent).includes(json) ? null : json.replaceAll(String(sent['id']), '')]];
   if (typeof json !== 'object' || json === null) return [[path, json === sent['id'] ? null : json]];
   if (depth === DEPTH_MAX) return [[path, true]];
-  if (!isJsonObject(json)) return fieldsOf(json[0] ?? null, sent, `${path}[0]`, depth + 1);
+  if (!isJsonObject(json)) return flattenFields(json[0] ?? null, sent, `${path}[0]`, depth + 1);
   return Object.entries(json)
     .filter(([name, value]) => storableName.test(name) && value !== sent[name])
     .sort(([, a], [, b]) => Number(typeof a === 'object') - Number(typeof b === 'object'))
-    .flatMap(([name, value]) => fieldsOf(value, sent, `${path}.${name}`, depth + 1));
+    .flatMap(([name, value]) => flattenFields(value, sent, `${path}.${name}`, depth + 1));
 }
 
 /** The segments of a redirect's path, and its query. */
 export function fieldsOfLocation({ pathname, search }: URL, sent: CallValues): Field[] {
-  const segments = pathname.split('/').flatMap((segment, i) => fieldsOf(segment, sent, `segment ${i} of Location`));
-  return [...segments, ...fieldsOf(search, sent, 'the query of Location')];
+  const segments = pathname.split('/').flatMap((segment, i) => flattenFields(segment, sent, `segment ${i} of Location`));
+  return [...segments, ...flattenFields(search, sent, 'the query of Location')];
 }

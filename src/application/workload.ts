@@ -42,7 +42,7 @@ export interface Invariant extends InvariantPlan {
   readonly isForEachId: boolean;
 }
 
-export function invariantsOf({ invariants = {}, actions = {} }: ApplicationDefinition): Invariant[] {
+export function parseInvariants({ invariants = {}, actions = {} }: ApplicationDefinition): Invariant[] {
   const taken = new Set(Object.keys(actions));
   return Object.entries(invariants).flatMap(([name, { once, query: ofOnce, always, eventually, within }], i) => {
     const query = ofOnce ?? always ?? eventually;

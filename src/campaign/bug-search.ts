@@ -2,7 +2,7 @@
 import { join, relative } from 'node:path';
 import { type BugResult, type BugTable, defined, type RunSummary, runsPrograms, type WorldName, worldNamed } from '../core/index.ts';
 import { plural, quote } from '../report/index.ts';
-import { type Expansion, type JobLimit, resolvePlan, subjectsOf } from '../run/index.ts';
+import { type Expansion, type JobLimit, resolvePlan, resolveSystemAndWorkload } from '../run/index.ts';
 import { openRun, removeRuns, runFiles } from '../store/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
 import { drawLocalPlan, drawPlan } from './explore/index.ts';
@@ -33,7 +33,7 @@ export async function searchOnProcesses(options: ProcessSearchOptions): Promise<
   const { planted, controls, systems, trials, seedsMax, secondsMax, signal, ended } = options;
   const simulated: Trial[] = [];
   const simulation = { ...options, ...rehearsal, seedsMax: Math.min(seedsMax, REHEARSED_MAX) };
-  if (controls.every((entry) => !runsPrograms(subjectsOf(entry, systems).system))) {
+  if (controls.every((entry) => !runsPrograms(resolveSystemAndWorkload(entry, systems).system))) {
     const { failedControl } = await searchSeeds({ ...simulation, ended: (trial) => void simulated.push(trial) });
     if (failedControl !== undefined) return { controlSeeds: 0, failedControl };
   }

@@ -44,17 +44,17 @@ export interface CampaignIdentity
 }
 
 /** A hash of what is requested, equal for all shards and selections: the entries in full, how they are carried out, and the code. */
-export function definitionOf(entries: readonly SuiteEntry[], how: unknown): string {
+export function hashCampaignDefinition(entries: readonly SuiteEntry[], how: unknown): string {
   // The path of a baseline differs between machines.
   const portable = entries.map(({ gate, ...entry }) =>
     gate === undefined ? entry : { ...entry, gate: { ...gate, baseline: gate.baseline !== undefined } },
   );
-  return hashOf([buildId(), portable, how]);
+  return shortJsonHash([buildId(), portable, how]);
 }
 
 /** A hash of all runs that a campaign selects, equal for all its shards. */
 export function selectionOf(definition: string, selected: unknown): string {
-  return hashOf([definition, selected]);
+  return shortJsonHash([definition, selected]);
 }
 
 /** Updates the record of a campaign that is still running. */
@@ -132,7 +132,7 @@ function asPlanned(gated: readonly GatedEntry[], runs: readonly Partial<RunName>
   return { entries, plannedCount: runs.length };
 }
 
-function hashOf(value: unknown): string {
+function shortJsonHash(value: unknown): string {
   return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 }
 

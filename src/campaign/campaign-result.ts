@@ -112,14 +112,14 @@ export class CountedRuns {
 /** The result of a campaign that consists of this run, and has no gate. */
 export function campaignOf(run: RunSummary): CampaignResult {
   return {
-    summary: { ...checkCampaign(new Gate([]), [run.outcome]), ...overviewOf([run], run.outcome), runs: [run] },
+    summary: { ...checkCampaign(new Gate([]), [run.outcome]), ...ungatedOverview([run], run.outcome), runs: [run] },
     left: () => [],
     reasons: [],
   };
 }
 
 /** The findings and gaps of runs that have no gate. */
-export function overviewOf(runs: readonly RunSummary[], outcome: Outcome): ReturnType<Gate['overview']> {
+export function ungatedOverview(runs: readonly RunSummary[], outcome: Outcome): ReturnType<Gate['overview']> {
   const gate = new Gate([]);
   for (const run of runs) gate.add(run);
   return gate.overview(outcome);

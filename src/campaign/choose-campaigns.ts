@@ -89,7 +89,7 @@ function bySource(campaigns: readonly StoredCampaign[]): Map<string, StoredCampa
   return groupBy(campaigns, ({ record, root }) => (record.shard === undefined ? root : String(record.shard.index)));
 }
 
-function nameOf({ record: { suite, shard } }: StoredCampaign): string {
+function nameCampaign({ record: { suite, shard } }: StoredCampaign): string {
   return nameShards(suite, shard === undefined ? [] : [shard.index], shard?.count ?? 1);
 }
 
@@ -100,7 +100,7 @@ function checkLineage(lineage: readonly StoredCampaign[]): string[] {
     'the suite, the options or Faultline changed in between: run the whole suite again, or use another results folder for another campaign (--results)',
   );
   const [oldest] = lineage;
-  return oldest?.record.continues === true ? [`${nameOf(oldest)}: the campaign that --last-failed continued`] : [];
+  return oldest?.record.continues === true ? [`${nameCampaign(oldest)}: the campaign that --last-failed continued`] : [];
 }
 
 function checkShards(lineages: readonly (readonly StoredCampaign[])[], count: number): MissingShards[] {
@@ -120,11 +120,11 @@ export function nameShards(suite: string, indexes: readonly number[], count: num
   if (first === undefined) return suite;
   return others.length === 0
     ? `${suite}: shard ${first}/${count}`
-    : `${suite}: shards ${rangesOf(indexes).replaceAll(',', ', ')} of ${count}`;
+    : `${suite}: shards ${formatIndexRanges(indexes).replaceAll(',', ', ')} of ${count}`;
 }
 
 /** `3,17-19`: the format of Slurm and of FAULTLINE_SHARDS. */
-export function rangesOf(indexes: readonly number[]): string {
+export function formatIndexRanges(indexes: readonly number[]): string {
   return consecutiveRanges(indexes)
     .map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`))
     .join();
@@ -209,12 +209,12 @@ export function outstandingRuns(newestFirst: readonly StoredCampaign[]): RunName
       ...record.left.map((name) => ({ name, isOpen: true })),
     ];
     // A seed that was run several times is open if one of its runs is.
-    const open = new Set(attempts.filter(({ isOpen }) => isOpen).map(({ name }) => keyOf(name)));
-    for (const { name } of attempts) states.set(keyOf(name), { name, isOpen: open.has(keyOf(name)) });
+    const open = new Set(attempts.filter(({ isOpen }) => isOpen).map(({ name }) => runKey(name)));
+    for (const { name } of attempts) states.set(runKey(name), { name, isOpen: open.has(runKey(name)) });
   }
   return [...states.values()].flatMap(({ name, isOpen }) => (isOpen ? [name] : []));
 }
 
-export function keyOf({ plan, seed }: RunName): string {
+export function runKey({ plan, seed }: RunName): string {
   return `${plan} seed ${seed}`;
 }

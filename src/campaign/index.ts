@@ -4,14 +4,14 @@ export { findSlowerBugs, searchOnProcesses, summarizeTrials } from './bug-search
 export {
   type CampaignIdentity,
   type CampaignKeeper,
-  definitionOf,
+  hashCampaignDefinition,
   keepCampaignPage,
   openCampaignRecord,
   rebuildCampaignPage,
   renderCampaignPage,
   selectionOf,
 } from './campaign-record.ts';
-export { type CampaignResult, type CountedCampaign, campaignOf, overviewOf } from './campaign-result.ts';
+export { type CampaignResult, type CountedCampaign, campaignOf, ungatedOverview } from './campaign-result.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
 export { deepSeedOf } from './explore/deep.ts';
 export {

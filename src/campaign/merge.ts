@@ -23,7 +23,7 @@ import {
 import { describeLimit, groupBy, plural, quote, RunList, type RunsBeyond } from '../report/index.ts';
 import { summarize, withCurrentNextSteps } from '../run/index.ts';
 import { runFiles, type StoredCampaign } from '../store/index.ts';
-import { type ChosenCampaigns, keyOf, nameShards, rangesOf } from './choose-campaigns.ts';
+import { type ChosenCampaigns, formatIndexRanges, nameShards, runKey } from './choose-campaigns.ts';
 import { checkCampaign, describeOpenGoals, Gate, type GatedOutcome } from './gate/index.ts';
 import { CampaignTally, rulesOfSim } from './tally.ts';
 
@@ -45,7 +45,7 @@ export interface MergedCampaign {
  */
 export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampaigns): MergedCampaign {
   const campaigns = lineages.flat();
-  const entries = entriesOf(lineages);
+  const entries = mergePlannedEntries(lineages);
   const gate = new Gate(entries);
   const runs = new RunList();
   const outcomes = new Set<Outcome>();
@@ -83,7 +83,7 @@ export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampa
   return {
     suite: [...new Set(campaigns.map(({ record }) => record.suite))].join(', '),
     startedAt: new Date(campaigns.reduce((first, { record }) => (record.startedAt < first ? record.startedAt : first), '9999')),
-    summary: { ...result, runs: runs.runs, ...partsOf(campaigns), ...defined({ error }) },
+    summary: { ...result, runs: runs.runs, ...mergeParts(campaigns), ...defined({ error }) },
     reasons: [...reasons, ...ofSeeds.reasons, ...describeOpenGoals(result)],
     entries,
     beyond: runs.beyond,
@@ -129,7 +129,7 @@ function commandsFor(open: readonly OpenShards[]): string[] {
     if (first === undefined || template === undefined || indexes.length === 0) return [];
     const isLoop = template.includes('{shard}') && indexes.length > 1;
     const command = template
-      .replaceAll('{shards}', rangesOf(indexes))
+      .replaceAll('{shards}', formatIndexRanges(indexes))
       .replaceAll('{missing}', String(indexes.length))
       .replaceAll('{count}', String(first.count))
       .replaceAll('{shard}', isLoop ? '$i' : String(indexes[0]))
@@ -165,7 +165,7 @@ function remainingError(
 }
 
 /** Set only if every campaign ran a part. Otherwise the result covers the whole suite, and no part is named. */
-function partsOf(campaigns: readonly StoredCampaign[]): Pick<CampaignSummary, 'part'> {
+function mergeParts(campaigns: readonly StoredCampaign[]): Pick<CampaignSummary, 'part'> {
   const begun = campaigns.filter(({ record }) => record.continues !== true);
   const parts = begun.flatMap(({ record: { part } }) => part ?? []);
   return parts.length === 0 || parts.length < begun.length ? {} : { part: [...new Set(parts)].join('; ') };
@@ -176,7 +176,7 @@ function ranTwice(dir: string): Error {
 }
 
 /** The planned runs of each entry, over all parts. An entry that several campaigns ran counts as one. */
-function entriesOf(lineages: readonly (readonly StoredCampaign[])[]): GatedEntry[] {
+function mergePlannedEntries(lineages: readonly (readonly StoredCampaign[])[]): GatedEntry[] {
   const entries = new Map<string, GatedEntry>();
   for (const { record, file, isAddition } of lineages.flatMap(withAdditions))
     for (const { planned, ...demanded } of record.entries) {
@@ -317,15 +317,15 @@ function combineLineage(lineage: readonly StoredCampaign[]): CombinedLineage {
     requireUnaltered(campaign, own);
     reasons.push(...describeAlteration(campaign, own));
     if (record.summary.error !== undefined) failed.push({ error: record.summary.error, own });
-    if (!isAddition) for (const name of record.left) addTo(left, keyOf(name), campaign);
+    if (!isAddition) for (const name of record.left) addTo(left, runKey(name), campaign);
     for (const run of own) {
-      const key = keyOf({ plan: run.plan ?? '', seed: run.seed });
+      const key = runKey({ plan: run.plan ?? '', seed: run.seed });
       const known = runs.get(key) ?? [];
       const isGap = isAddition && left.get(key)?.pop() !== undefined;
       const undecided = isAddition && !isGap ? known.findIndex(isUndecided) : -1;
       const [earlier] = known;
       if (isAddition && record.kind === 'sim' && earlier !== undefined) {
-        const error = differenceOf(earlier, run);
+        const error = detectNondeterminism(earlier, run);
         if (error !== undefined) failed.push({ error, own: [] });
         if (undecided < 0) continue;
       }
@@ -355,7 +355,7 @@ function combineLineage(lineage: readonly StoredCampaign[]): CombinedLineage {
 }
 
 /** The failure of the harness if two runs of the same seed differ. A run that broke has no digest. */
-function differenceOf(one: RunSummary, other: RunSummary): CampaignSummary['error'] {
+function detectNondeterminism(one: RunSummary, other: RunSummary): CampaignSummary['error'] {
   if (one.digest === undefined || other.digest === undefined || one.digest === other.digest) return undefined;
   const message = `Seed ${one.seed} ran twice and came out differently (digests ${one.digest} and ${other.digest}): the simulation was not deterministic, so its results prove nothing`;
   return { code: 'not-deterministic', message };
@@ -381,5 +381,5 @@ function requireUnaltered({ record, file }: StoredCampaign, runs: readonly RunSu
   const twice = dirs.find((dir, i) => dirs.indexOf(dir) !== i);
   if (twice !== undefined) wrong('each run once', `${twice} more than once`);
   // A seed of `sim` is run once; only `--repeat` runs one several times.
-  if (kind === 'sim' && new Set(names.map(keyOf)).size !== names.length) wrong('each seed once', 'one of them more than once');
+  if (kind === 'sim' && new Set(names.map(runKey)).size !== names.length) wrong('each seed once', 'one of them more than once');
 }

@@ -59,7 +59,7 @@ export function listRuns(first: readonly PlannedRun[], more?: Iterator<PlannedRu
   }
 }
 
-export function positionOf(runs: PlannedRuns, index: number): RunPosition {
+export function runPosition(runs: PlannedRuns, index: number): RunPosition {
   const { expansion, strategy } = runs.at(index);
   return { plan: expansion.plan, strategy, number: index + 1, count: runs.extend === undefined ? runs.count() : undefined };
 }

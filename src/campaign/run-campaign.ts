@@ -7,7 +7,7 @@ import { FaultlineError, type Ms, type Outcome, type RunName, type RunSummary, t
 import { causeOfFailure, plural } from '../report/index.ts';
 import { catchingUncaught, inNewTask, requireEnvironment, Secrets, whyRepeatAlone } from '../run/index.ts';
 import { type CountedCampaign, CountedRuns, type CountOptions, type RunResult } from './campaign-result.ts';
-import { positionOf, type RunPosition } from './planned-runs.ts';
+import { type RunPosition, runPosition } from './planned-runs.ts';
 import { schedule, type Task } from './schedule.ts';
 import { keepRun } from './sim/seed-runner.ts';
 import { type Attempt, openPlanPool, type PlanPoolOptions, type RunObserver } from './workers/plan-worker.ts';
@@ -199,7 +199,7 @@ class Campaign {
     const isOpen = outcome === 'inconclusive' || (outcome === 'pass' && gate.dependsOnSpeed(verdict));
     if (starvation === undefined || reason !== undefined || !isOpen) return false;
     this.#repeats.push({ index, remark: `repeated alone, because its first run (${basename(dir)}) was starved: ${starvation}` });
-    observer.starved?.(positionOf(runs, index), verdict, starvation);
+    observer.starved?.(runPosition(runs, index), verdict, starvation);
     return true;
   }
 
@@ -214,7 +214,7 @@ class Campaign {
     this.#brokenInARow = outcome === 'broken' ? this.#brokenInARow + 1 : 0;
     this.#keep();
     if (isFailing) observer.failingCounted?.(run, result);
-    if (result.verdict !== undefined) observer.ended?.(positionOf(runs, index), result.verdict);
+    if (result.verdict !== undefined) observer.ended?.(runPosition(runs, index), result.verdict);
     const reason = this.#whyStop(index, result, outcome);
     if (reason === undefined) return;
     this.#stopReason ??= reason;

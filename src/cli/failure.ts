@@ -46,7 +46,7 @@ function describe(error: unknown): { code: string; message: string; exitCode: nu
 
 /** The values of `--env`. */
 function secretsIn(argv: readonly string[]): Secrets {
-  const variables = valuesOf(argv, '--env').map((text): [name: string, value: string] => {
+  const variables = rawOptionValues(argv, '--env').map((text): [name: string, value: string] => {
     const at = text.indexOf('=');
     return at < 0 ? [text, process.env[text] ?? ''] : [text.slice(0, at), text.slice(at + 1)];
   });
@@ -54,7 +54,7 @@ function secretsIn(argv: readonly string[]): Secrets {
 }
 
 /** Usage errors come before options are parsed, so this reads the raw arguments. */
-function valuesOf(argv: readonly string[], option: string): string[] {
+function rawOptionValues(argv: readonly string[], option: string): string[] {
   return argv.flatMap((arg, i) => {
     const value = arg === option ? argv[i + 1] : arg.startsWith(`${option}=`) ? arg.slice(option.length + 1) : undefined;
     return value === undefined ? [] : [value];
@@ -63,7 +63,7 @@ function valuesOf(argv: readonly string[], option: string): string[] {
 
 /** Invalid reporters are ignored. */
 function reportersIn(argv: readonly string[]): Reporter[] {
-  const values = valuesOf(argv, '--reporter');
+  const values = rawOptionValues(argv, '--reporter');
   try {
     return values.length === 0 ? [] : parseReporters(values, campaignReporters);
   } catch {

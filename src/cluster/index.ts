@@ -21,5 +21,5 @@ export type {
   StartOptions,
 } from './cluster.ts';
 export { notBack, refusedNow, tooLate, unknownNode } from './cluster.ts';
-export { clocksOf, disksOf, processesOf } from './missing-capabilities.ts';
+export { clocksOrFailing, disksOf, processesOf } from './missing-capabilities.ts';
 export { parseReadyLine } from './ready-line.ts';

@@ -24,7 +24,7 @@ export function disksOf({ disks, clock }: Pick<Cluster, 'disks' | 'clock'>): Dis
   };
 }
 
-export function clocksOf({ clocks, clock }: Pick<Cluster, 'clocks' | 'clock'>): Clocks {
+export function clocksOrFailing({ clocks, clock }: Pick<Cluster, 'clocks' | 'clock'>): Clocks {
   if (typeof clocks !== 'string') return clocks;
   return { skew: (_node, _rule, done) => failSoon(clock, clocks, done) };
 }

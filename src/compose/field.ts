@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { badInput, didYouMean, isJsonObject, messageOf } from '../core/index.ts';
 import {
-  errorOf,
+  combineProblems,
   nestingProblem,
   type Path,
   type PlacedProblem,
@@ -52,7 +52,7 @@ export function readFields(file: string, reading: Reading): Field {
   const tooDeep = nestingProblem(document.value, SUITE_DEPTH_MAX);
   if (tooDeep === undefined) return new Field(document.value, [], { ...reading, file, note, tagOf });
   note(tooDeep);
-  throw errorOf(reading.problems);
+  throw combineProblems(reading.problems);
 }
 
 export class Field {
@@ -194,6 +194,6 @@ export class Field {
 
   fail(message: string): never {
     this.source.note({ code: this.value === undefined ? 'missing-key' : 'bad-value', path: this.path, message });
-    throw errorOf(this.source.problems);
+    throw combineProblems(this.source.problems);
   }
 }

@@ -10,8 +10,8 @@ const forms: Readonly<Record<string, (field: Field) => Field>> = {
   depends_on: (field) => byName(field, (item) => [item.text(), item.holding({ condition: 'service_started', required: true })]),
   networks: (field) => byName(field, (item) => [item.text(), item.holding(undefined)]),
   environment: (field) => byName(field, variableOf),
-  env_file: (field) => listOf(field, field.oneOrMore()),
-  tmpfs: (field) => listOf(field, field.oneOrMore()),
+  env_file: (field) => mergedList(field, field.oneOrMore()),
+  tmpfs: (field) => mergedList(field, field.oneOrMore()),
 };
 
 /** A map or a list whose parts come from several files. Each part keeps its place, its folder and its variables. */
@@ -49,7 +49,7 @@ export function mapOf(like: Field, entries: Iterable<readonly [string, Field]>):
   return new MergedField(like, new Map(entries));
 }
 
-function listOf(like: Field, items: readonly Field[]): Field {
+function mergedList(like: Field, items: readonly Field[]): Field {
   return new MergedField(like, items);
 }
 
@@ -86,7 +86,7 @@ function merge(givenBase: Field, givenTop: Field, path: readonly string[]): Fiel
   const toForm = (Object.hasOwn(forms, ofService) ? forms[ofService] : undefined) ?? ((field: Field) => field);
   const base = toForm(givenBase);
   const top = toForm(givenTop);
-  if (Array.isArray(base.value) && Array.isArray(top.value)) return listOf(top, [...base.items(), ...top.items()]);
+  if (Array.isArray(base.value) && Array.isArray(top.value)) return mergedList(top, [...base.items(), ...top.items()]);
   if (!base.isMap || !top.isMap) return top;
   // A tag reaches only the keys of a map, and not the items of a list that is read as one.
   const parts = new Map(base.entries().filter(([key]) => !givenBase.isMap || !top.replaces(key)));

@@ -5,7 +5,7 @@ import { didYouMean, type Mount, orUndefined } from '../core/index.ts';
 import type { Field } from './field.ts';
 
 /** Of two mounts at one target, the later one counts if both are in one list. Docker refuses all others. */
-export function mountsOf(service: Field, root: Field): Mount[] {
+export function parseMounts(service: Field, root: Field): Mount[] {
   const mounts = new Map<string, { key: string; mount: Mount }>();
   for (const key of ['volumes', 'tmpfs', 'secrets', 'configs']) {
     for (const item of key === 'tmpfs' ? service.at(key).oneOrMore() : service.at(key).items()) {

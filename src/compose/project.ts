@@ -1,11 +1,11 @@
 /** Finds the variables, the name and the active services of a project, and connects the services. */
 import { basename, dirname, resolve } from 'node:path';
 import { addTo, badInput, didYouMean } from '../core/index.ts';
-import { errorOf } from '../suite/index.ts';
+import { combineProblems } from '../suite/index.ts';
 import { type Field, type Reading, readFields } from './field.ts';
 import { combine, type Env, variablesIn } from './files.ts';
 import { declared } from './mounts.ts';
-import { type ComposeService, replicasOf, serviceOf } from './service.ts';
+import { type ComposeService, parseReplicaCount, parseService } from './service.ts';
 
 export interface ComposeProject {
   readonly name: string;
@@ -27,11 +27,11 @@ export interface ComposeOptions {
 /** Reads these files as with `-f`; `composeFilesAt` finds the usual ones. Throws bad input with file, line and column. */
 export function readCompose(files: string | readonly string[], options: ComposeOptions = {}): ComposeProject {
   const [first = '', ...others] = [files].flat();
-  const variables = variablesOf(first, options.env ?? process.env);
+  const variables = loadProjectVariables(first, options.env ?? process.env);
   const reading: Reading = { folder: dirname(resolve(first)), variables, outerVariables: variables, problems: [], texts: [] };
   const read = (file: string): Field => readFields(file, reading).checked('file');
   const roots = [read(first), ...others.map(read)] as const;
-  const name = nameOf(roots.findLast((each) => each.at('name').given !== undefined) ?? roots[0]);
+  const name = parseProjectName(roots.findLast((each) => each.at('name').given !== undefined) ?? roots[0]);
   variables.set('COMPOSE_PROJECT_NAME', name);
   const { without = [] } = options;
   const root = combine(roots, without);
@@ -47,12 +47,14 @@ export function readCompose(files: string | readonly string[], options: ComposeO
     return own.length === 0 || profiles.includes('*') || own.some((profile) => profiles.includes(profile.text()));
   };
   const disabled = new Set([...all].filter(([key, service]) => !without.includes(key) && !isEnabled(service)).map(([key]) => key));
-  const active = new Map([...all].filter(([key, service]) => !without.includes(key) && !disabled.has(key) && replicasOf(service) !== 0));
+  const active = new Map(
+    [...all].filter(([key, service]) => !without.includes(key) && !disabled.has(key) && parseReplicaCount(service) !== 0),
+  );
   if (active.size === 0) root.at('services').fail('expected at least one active service, got none');
   const linkAliases = new Map<string, string[]>();
   const resolved = [...active].map(([key, field]) => {
     if (!/^[\w.-]+$/.test(key)) field.fail('expected a name of letters, digits, dots, dashes and underscores');
-    const service = serviceOf(key, field, root, name);
+    const service = parseService(key, field, root, name);
     const needed = dependenciesOf(field).filter(({ item, target, alias, isRequired }) => {
       if (isRequired) declared(item, root, 'services', target);
       if (isRequired && disabled.has(target)) item.fail(`expected an active service, got "${target}", whose profiles are not active`);
@@ -65,11 +67,11 @@ export function readCompose(files: string | readonly string[], options: ComposeO
     resolved.map(([key, service]) => [key, { ...service, aliases: [...new Set([...service.aliases, ...(linkAliases.get(key) ?? [])])] }]),
   );
   refuseCycles(services, root);
-  if (reading.problems.length > 0) throw errorOf(reading.problems);
+  if (reading.problems.length > 0) throw combineProblems(reading.problems);
   return { name, services: Object.fromEntries(services), written: reading.texts.join('\n') };
 }
 
-function variablesOf(file: string, env: Env): Map<string, string> {
+function loadProjectVariables(file: string, env: Env): Map<string, string> {
   const variables = variablesIn(dirname(file), env);
   for (const name of ['COMPOSE_ENV_FILES', 'COMPOSE_DISABLE_ENV_FILE', 'COMPOSE_COMPATIBILITY'])
     if (!/^(?:0|false|)$/i.test(variables.get(name) ?? ''))
@@ -77,7 +79,7 @@ function variablesOf(file: string, env: Env): Map<string, string> {
   return variables;
 }
 
-function nameOf(root: Field): string {
+function parseProjectName(root: Field): string {
   const forced = root.source.variables.get('COMPOSE_PROJECT_NAME');
   const given = forced || (root.at('name').given?.text() ?? basename(root.source.folder));
   const name = given

@@ -6,7 +6,7 @@ import { type ContainerEnding, type ContainerNaming, defined, type Mount } from 
 import { splitCommand } from './command.ts';
 import type { Field } from './field.ts';
 import { variableIn } from './merge.ts';
-import { declared, mountsOf } from './mounts.ts';
+import { declared, parseMounts } from './mounts.ts';
 import { readEnvFile } from './variables.ts';
 
 const RANGE_PORTS_MAX = 1024;
@@ -48,30 +48,30 @@ export interface ComposeService extends ContainerEnding {
   readonly mounts: readonly Mount[];
 }
 
-export function serviceOf(name: string, service: Field, root: Field, project: string): Omit<ComposeService, 'dependsOn'> {
+export function parseService(name: string, service: Field, root: Field, project: string): Omit<ComposeService, 'dependsOn'> {
   const deploy = service.checked('service').at('deploy').checked('deploy');
   deploy.at('resources').checked('resources').at('reservations').checked('reservations');
   const text = (key: string): string | undefined => service.at(key).optionalText();
-  const buildContext = contextOf(service.at('build'));
+  const buildContext = parseBuildContext(service.at('build'));
   // A refused key such as `provider` may stand in place of the image.
   if ((buildContext ?? text('image')) === undefined && service.source.problems.length === 0)
     service.fail('expected "image" or "build", got neither');
   const { names: networks, aliases, address } = networksOf(service.at('networks'), root, project);
-  const replicas = replicasOf(service);
+  const replicas = parseReplicaCount(service);
   if ((replicas ?? 1) > 1 && (address ?? text('container_name')) !== undefined)
     service.fail(`expected one replica with "container_name" or "ipv4_address", got ${replicas}`);
   const containers = Array.from({ length: replicas ?? 1 }, (_, i) => text('container_name') ?? `${project}-${name}-${i + 1}`);
   return {
     image: text('image') ?? `${project}-${name}`,
-    environment: environmentOf(service),
+    environment: parseServiceEnvironment(service),
     aliases: [name, ...[service.at('container_name'), service.at('hostname'), ...aliases].flatMap(hostNameOf)],
     naming: { containers, networks },
-    tcpPorts: [...new Set(['ports', 'expose'].flatMap((key) => service.at(key).items().flatMap(tcpPortsOf)))],
-    mounts: mountsOf(service, root),
+    tcpPorts: [...new Set(['ports', 'expose'].flatMap((key) => service.at(key).items().flatMap(parseTcpPorts)))],
+    mounts: parseMounts(service, root),
     ...defined({
       buildContext,
-      entrypoint: wordsOf(service.at('entrypoint')),
-      command: wordsOf(service.at('command')),
+      entrypoint: parseCommandWords(service.at('entrypoint')),
+      command: parseCommandWords(service.at('command')),
       workingDir: text('working_dir'),
       user: text('user'),
       stopSignal: signalOf(service.at('stop_signal')),
@@ -87,12 +87,12 @@ export function serviceOf(name: string, service: Field, root: Field, project: st
   };
 }
 
-export function replicasOf(service: Field): number | undefined {
+export function parseReplicaCount(service: Field): number | undefined {
   const [scale, replicas = scale] = [service.at('scale'), service.at('deploy').at('replicas')].map((field) => field.given?.count());
   return scale === undefined || scale === replicas ? replicas : service.at('scale').expected(`${replicas}, as in deploy.replicas`);
 }
 
-function contextOf(build: Field): string | undefined {
+function parseBuildContext(build: Field): string | undefined {
   if (build.given === undefined) return undefined;
   const field = build.isMap ? build.at('context') : build;
   const context = (field.given?.text() ?? '.') || field.expected('a folder');
@@ -132,7 +132,7 @@ function hostNameOf(field: Field): string[] {
       : field.expected('a name of letters, digits, dots, dashes and underscores');
 }
 
-function environmentOf(service: Field): Record<string, string> {
+function parseServiceEnvironment(service: Field): Record<string, string> {
   const { outerVariables: variables } = service.source;
   const field = service.at('environment');
   const pairs = field.isMap ? field.entries().map(([name, value]) => [name, value.given?.scalar()]) : field.items().map(variableIn);
@@ -152,7 +152,7 @@ function environmentOf(service: Field): Record<string, string> {
   return Object.fromEntries([...new Map([...all, ...own])].flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])));
 }
 
-function tcpPortsOf(item: Field): number[] {
+function parseTcpPorts(item: Field): number[] {
   const port = item.isMap ? item.checked('port').at('target') : item;
   const isPublished = item.path.at(-2) === 'ports';
   if (!isPublished && port.scalar().includes(':')) port.expected('a port of the container only');
@@ -167,7 +167,7 @@ function tcpPortsOf(item: Field): number[] {
   return isPublished ? ports.sort() : ports;
 }
 
-function wordsOf(field: Field): string[] | undefined {
+function parseCommandWords(field: Field): string[] | undefined {
   if (typeof field.value !== 'string') return field.given?.items().map((item) => item.text());
   const text = field.text();
   return field.attempt(() => splitCommand(text));

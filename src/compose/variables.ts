@@ -16,7 +16,7 @@ export function interpolate(text: string, lookup: Lookup): string {
   let end = 0;
   for (let found = reference.exec(text); found !== null; found = reference.exec(text)) {
     const [whole, bare, name = bare, colon, operator] = found;
-    const word = operator === undefined ? '' : wordOf(text.slice(reference.lastIndex));
+    const word = operator === undefined ? '' : readToClosingBrace(text.slice(reference.lastIndex));
     if (whole === '${' || word === undefined)
       throw new Error(`expected \${NAME} or \${NAME:-default}, got ${show(text.slice(found.index))}; write $$ for a dollar sign`);
     const value = name === undefined ? '$' : lookup(name);
@@ -31,7 +31,7 @@ export function interpolate(text: string, lookup: Lookup): string {
 }
 
 /** The text up to the matching brace, or else the last one of the line. Like Compose, this skips the character after an opening brace. */
-function wordOf(rest: string): string | undefined {
+function readToClosingBrace(rest: string): string | undefined {
   const line = /^[^\n]*\}/.exec(rest)?.[0];
   let depth = 1;
   for (const brace of line?.matchAll(/\{.|\}/gs) ?? []) {

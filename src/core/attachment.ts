@@ -62,7 +62,7 @@ export function commandForNode(command: string, { nodes }: Attachment, node: Nod
 }
 
 /** All commands of the file. */
-export function commandsOf({ exec, identity, pid, kill, start, logs, reset, faults }: Attachment): string[] {
+export function attachmentCommands({ exec, identity, pid, kill, start, logs, reset, faults }: Attachment): string[] {
   const ofFaults = Object.values(faults).flatMap(({ begin, end, proof }) => [begin, end, proof?.command]);
   return [exec, identity, pid, kill, start, logs, reset, ...ofFaults].filter((command) => command !== undefined);
 }

@@ -278,7 +278,7 @@ export type Lane = { readonly name: string; readonly spans: readonly LaneSpan[] 
 export type LaneSpan = { readonly fromMs: number; readonly toMs: number; readonly label: string };
 
 /** The outcome of one run according to its checkers. */
-export function outcomeOf(results: Iterable<CheckerResult>): Outcome {
+export function decideRunOutcome(results: Iterable<CheckerResult>): Outcome {
   let outcome: Outcome = 'pass';
   for (const result of results) {
     if (result.verdict === 'invalid' && !hasOnlyKnown(result)) return 'violation';

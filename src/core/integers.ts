@@ -6,7 +6,7 @@ import { type Json, parseJson } from './json.ts';
 export type Integer = number | bigint;
 
 /** Undefined if the value is no integer. */
-export function integerOf(value: Json | undefined): Integer | undefined {
+export function decodeInteger(value: Json | undefined): Integer | undefined {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? value : undefined;
   return typeof value === 'string' && /^-?[1-9]\d{15,}n$/.test(value) ? narrowed(BigInt(value.slice(0, -1))) : undefined;
 }

@@ -36,10 +36,10 @@ export function linkEffects(step: FaultStep, target: readonly string[], nodes: r
   if (rule === undefined) return [];
   const named = target.flatMap((text) => parseLink(text) ?? []);
   if (step.kind === 'partition' && named.length === 0) return partitioned(step, target, nodes);
-  return effectsOn(named, effectOf(rule), 'match' in rule ? rule.match : undefined);
+  return effectsOn(named, linkRuleEffect(rule), 'match' in rule ? rule.match : undefined);
 }
 
-function effectOf(rule: LinkRule): AffectedLink['effect'] {
+function linkRuleEffect(rule: LinkRule): AffectedLink['effect'] {
   const isSome = 'probability' in rule && (rule.probability ?? 1) < 1;
   switch (rule.kind) {
     case 'drop':

@@ -167,7 +167,7 @@ export function isTraced({ services }: WithServices): boolean {
 }
 
 /** The kinds of events of which the run's trace has every occurrence: those that each service with a trace declares. */
-export function traceContainsOf({ services }: WithServices): readonly string[] | undefined {
+export function fullyTracedKinds({ services }: WithServices): readonly string[] | undefined {
   const traced = services.filter(({ observation }) => observation.traced || observation.traceContains !== undefined);
   const [first, ...others] = traced.map(({ observation }) => observation.traceContains);
   return first?.filter((kind) => others.every((declared) => declared?.includes(kind)));
@@ -179,7 +179,7 @@ export function readsStatus({ services }: WithServices): boolean {
 }
 
 /** The name of the epochs that a run counts: those of the service that a plain `leader` means. */
-export function epochNameOf({ services }: WithServices): string | undefined {
+export function leadingEpochName({ services }: WithServices): string | undefined {
   return leadingService(services.map(({ layout, observation }) => ({ ...layout, epochName: observation.epochName })))?.epochName;
 }
 

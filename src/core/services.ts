@@ -59,7 +59,7 @@ export function nodesWithJobs(system: WithServices): NodeId[] {
 }
 
 /** The variables of the environment that the Compose file of these services has used. */
-export function variablesOf(services: readonly Pick<ServicePlan, 'variables'>[]): string[] {
+export function composeVariableNames(services: readonly Pick<ServicePlan, 'variables'>[]): string[] {
   return [...new Set(services.flatMap(({ variables = [] }) => variables))].sort();
 }
 

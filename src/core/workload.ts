@@ -187,7 +187,7 @@ export function drawOperation(workload: Workload, context: DrawContext, onKey?: 
   const serial = ordinal * CLIENTS_MAX + client;
   const operation: OperationContext = { client, ordinal, key, unique, serial, memory, lastSeen: context.lastSeen(key), draw, drawKey };
   const f = drawn ?? workload.next?.(operation) ?? '';
-  const kind = kindOf(workload, f);
+  const kind = requireOperationKind(workload, f);
   return asOperation(f, kind, key, kind.value?.(operation) ?? null);
 }
 
@@ -196,7 +196,7 @@ export function finalOperations(workload: Workload, keys: readonly string[]): Op
   if (workload.finalReads !== undefined) return workload.finalReads(keys).map((read) => finalOperation(workload, read));
   const { operations } = workload;
   const names = workload.final ?? Object.keys(operations).filter((f) => operations[f]?.readOnly === true);
-  const kinds = names.map((f) => ({ f, kind: kindOf(workload, f) }));
+  const kinds = names.map((f) => ({ f, kind: requireOperationKind(workload, f) }));
   const onKeys = kinds.filter(({ kind }) => kind.keyless !== true);
   const onNone = kinds.filter(({ kind }) => kind.keyless === true);
   return [
@@ -206,7 +206,7 @@ export function finalOperations(workload: Workload, keys: readonly string[]): Op
 }
 
 export function finalOperation(workload: Workload, { f, key = '', value = null }: FinalRead): Operation {
-  return asOperation(f, kindOf(workload, f), key, value);
+  return asOperation(f, requireOperationKind(workload, f), key, value);
 }
 
 /** The final read that continues this one; undefined if there is none. */
@@ -240,7 +240,7 @@ function drawName(workload: Workload, { plan: { mix }, draw }: DrawContext): str
   return draw.weighted(Object.keys(mix).length === 0 ? workloadDefaults(workload).mix : mix);
 }
 
-function kindOf(workload: Workload, f: string): OperationKind {
+function requireOperationKind(workload: Workload, f: string): OperationKind {
   const kind = Object.hasOwn(workload.operations, f) ? workload.operations[f] : undefined;
   if (kind === undefined) throw unknownOperation(workload, f);
   return kind;

@@ -24,7 +24,7 @@ export async function recordWithOwnBuffers(trials: Trials, limitMs: Ms, record: 
   if (unbuffered.failure !== undefined) return plain;
   if (plain.failure === undefined && !printsLater(plain.record, unbuffered.record, streams)) return plain;
   trials.unbuffersPython = true;
-  if (outlineOf(plain.record) === outlineOf(unbuffered.record)) return unbuffered;
+  if (callSignature(plain.record) === callSignature(unbuffered.record)) return unbuffered;
   if (await checkIgnores(streams, trials, unbuffered.record, limitMs)) return unbuffered;
   throw bufferedOutput(`Python prints them in time only with PYTHONUNBUFFERED, which would also change how it writes ${streams[0]}`);
 }
@@ -43,7 +43,7 @@ function printsLater(one: CrashRecord, other: CrashRecord, streams: readonly str
 }
 
 /** The calls in their order, with consecutive writes to a file as one. Names are left out, because they may be random. */
-function outlineOf({ operations }: CrashRecord): string {
+function callSignature({ operations }: CrashRecord): string {
   const isContinued = (i: number): boolean => operations[i + 1]?.call === 'write' && operations[i + 1]?.file === operations[i]?.file;
   const joined = operations.filter(({ call }, i) => call !== 'write' || !isContinued(i));
   return joined.map(({ call, offset = 0, size = 0 }) => `${call} ${offset + size}`).join();

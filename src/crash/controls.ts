@@ -6,7 +6,7 @@ import { formatDuration, quote } from '../report/index.ts';
 import { checkGoals, loadGoals } from './goals.ts';
 import type { CrashRecord, State } from './record.ts';
 import type { StateChecker } from './state-checker.ts';
-import { type CheckResult, excerptOf } from './trials.ts';
+import { type CheckResult, excerptOutput } from './trials.ts';
 
 /** At most this many checks run at one time, to see whether they disturb each other. */
 const TOGETHER_MAX = 4;
@@ -106,7 +106,7 @@ function failedCheck(result: CheckResult, when: 'without a crash' | 'before the 
 }
 
 function outputOf({ output }: CheckResult): string {
-  return excerptOf(output)
+  return excerptOutput(output)
     .map((line) => `\n  ${line}`)
     .join('');
 }

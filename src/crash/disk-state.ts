@@ -76,10 +76,11 @@ export class DiskState {
     for (const [{ type, mode, uid, gid, accessedNs, modifiedNs }, path] of written) {
       if (uid !== self.uid || gid !== self.gid) fs.lchownSync(path, uid, gid);
       if (type !== S_IFLNK) fs.chmodSync(path, mode & 0o7777);
-      fs.lutimesSync(path, secondsOf(accessedNs), secondsOf(modifiedNs));
+      fs.lutimesSync(path, utimeSeconds(accessedNs), utimeSeconds(modifiedNs));
     }
     const inexact = [...written].filter(([{ accessedNs, modifiedNs }]) => [accessedNs, modifiedNs].some((ns) => ns % 1000n !== 0n));
-    if (inexact.length > 0 && canMakeSystemCalls()) changeFiles(inexact.map(([inode, path]) => ['utimensat', path, timesOf(inode)]));
+    if (inexact.length > 0 && canMakeSystemCalls())
+      changeFiles(inexact.map(([inode, path]) => ['utimensat', path, encodeTimespecs(inode)]));
   }
 
   #bytesOf(number: number): PagedBytes {
@@ -93,7 +94,7 @@ export class DiskState {
 }
 
 /** The calls that give an empty volume the content of this folder. */
-export function contentOf(folder: string): VolumeCall[] {
+export function folderToVolumeCalls(folder: string): VolumeCall[] {
   const calls: VolumeCall[] = [];
   /** The volume's number for each real inode. */
   const numbers = new Map<bigint, number>();
@@ -127,12 +128,12 @@ export function contentOf(folder: string): VolumeCall[] {
 }
 
 /** Node cuts a time off after the microsecond, and a double is less exact than a nanosecond. So this is the middle of the microsecond. */
-function secondsOf(ns: bigint): number {
+function utimeSeconds(ns: bigint): number {
   return (Number(ns / 1000n) + 0.5) / 1e6;
 }
 
 /** Two `struct timespec`. */
-function timesOf({ accessedNs, modifiedNs }: Inode): Uint8Array {
+function encodeTimespecs({ accessedNs, modifiedNs }: Inode): Uint8Array {
   const parts = [accessedNs, modifiedNs].flatMap((ns) => {
     const fraction = ((ns % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n;
     return [(ns - fraction) / 1_000_000_000n, fraction];

@@ -20,11 +20,11 @@ import { quote } from '../report/index.ts';
 import { runFiles } from '../store/index.ts';
 import { parsePlan, readInputFile } from '../suite/index.ts';
 import { type Anomaly, fixes } from './anomalies.ts';
-import { type ProgramSpec, programOf } from './program.ts';
+import { createCrashProgram, type ProgramSpec } from './program.ts';
 import type { CrashRecord, State } from './record.ts';
 import { DATA_FOLDER } from './sandbox.ts';
 import type { Crash, StateChecker } from './state-checker.ts';
-import { type CheckResult, excerptOf, Trials } from './trials.ts';
+import { type CheckResult, excerptOutput, Trials } from './trials.ts';
 
 /** How many operations a finding lists: before the crash, after it, and of those that are lost. */
 const SHOWN_BEFORE = 5;
@@ -98,7 +98,7 @@ export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChe
         : [];
     }),
     ending: trials.program.isSystem ? 'failed' : failure.ending,
-    output: excerptOf(failure.output).map((line) => brief(line.replaceAll('\t', '  '), LINE_CHARS_MAX)),
+    output: excerptOutput(failure.output).map((line) => brief(line.replaceAll('\t', '  '), LINE_CHARS_MAX)),
     ...defined({ lastLine: lastLine && brief(lastLine, LINE_CHARS_MAX), models, isConfirmed }),
     ...(run && { report: join(folder, 'run', runFiles.report) }),
     reproduce: `npx faultline crash ${quote(relative('', folder))}`,
@@ -135,7 +135,7 @@ export async function repeatFinding(folder: string, work: string, signal: AbortS
     throw badInput('no-finding', describeNewerFormat('a finding', json, 1) ?? `expected a finding of format 1, got ${got}`, { file });
   const { subject, bootId, newBootId, limitMs } = data;
   const spec = 'plan' in subject ? { plan: parsePlan(JSON.stringify(subject.plan), file) } : subject;
-  const trials = new Trials(programOf(check === undefined ? spec : { run: '', check }), work, undefined, bootId);
+  const trials = new Trials(createCrashProgram(check === undefined ? spec : { run: '', check }), work, undefined, bootId);
   const writeTo = (copy: string): void => {
     const { status, stderr } = spawnSync('cp', ['-a', '--', join(folder, 'data'), copy], { encoding: 'utf8' });
     if (status !== 0) throw badInput('no-finding', `expected to copy the data of the finding, got: ${stderr}`);

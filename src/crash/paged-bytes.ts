@@ -56,13 +56,13 @@ export class PagedBytes implements FileBytes {
 
   /** The pages that are not all zeros, by offset. The last one may reach beyond the length. */
   pages(): (readonly [offset: number, page: Uint8Array])[] {
-    return [...this.#pages].filter(([, page]) => hashOf(page) !== '').sort(([a], [b]) => a - b);
+    return [...this.#pages].filter(([, page]) => hashPage(page) !== '').sort(([a], [b]) => a - b);
   }
 
   /** Equal for equal contents. */
   digest(): string {
     const known = this.#shared ?? {};
-    known.digest ??= hash('sha1', `${this.length} ${this.pages().map(([at, page]) => `${at}:${hashOf(page)}`)}`, 'base64');
+    known.digest ??= hash('sha1', `${this.length} ${this.pages().map(([at, page]) => `${at}:${hashPage(page)}`)}`, 'base64');
     return known.digest;
   }
 
@@ -80,7 +80,7 @@ export class PagedBytes implements FileBytes {
   }
 }
 
-function hashOf(page: Uint8Array): string {
+function hashPage(page: Uint8Array): string {
   const known = getOrInsert(pageHashes, page.buffer, () => new Map<number, string>());
   return getOrInsert(known, page.byteOffset, () => (zeros.equals(page) ? '' : hash('sha1', page, 'base64')));
 }

@@ -59,7 +59,7 @@ export interface Program {
   actionsIn(lines: readonly string[]): { readonly name: string; readonly sentCount: number; readonly okCount: number }[];
 }
 
-export function programOf(spec: ProgramSpec): Program {
+export function createCrashProgram(spec: ProgramSpec): Program {
   if ('plan' in spec) return systemProgram(spec.plan);
   const fill = (command: string): string => command.replaceAll('{dir}', DATA_FOLDER);
   return {

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RecordedCall, VolumeCall } from '../cluster/fuse/index.ts';
 import { drawUnit, matchesOperation, patternOfFile } from '../core/index.ts';
-import { contentOf } from './disk-state.ts';
+import { folderToVolumeCalls } from './disk-state.ts';
 import { PagedBytes } from './paged-bytes.ts';
 import { CrashRecord } from './record.ts';
 import type { Model } from './replay.ts';
@@ -62,7 +62,7 @@ it('rebuilds a folder with its links, permissions, times and names that are no U
   symlinkSync('sub/a', join(from, 'link'));
   writeFileSync(odd(from), 'odd');
   chmodSync(from, 0o700);
-  new CrashRecord(new Map([['.', contentOf(from)]]), [], Buffer.alloc(0), []).stateAt(0).writeTo(to);
+  new CrashRecord(new Map([['.', folderToVolumeCalls(from)]]), [], Buffer.alloc(0), []).stateAt(0).writeTo(to);
   const look = (folder: string) => ({
     stats: ['.', 'sub', 'b']
       .map((name) => statSync(join(folder, name)))

@@ -28,7 +28,7 @@ import { runControls } from './controls.ts';
 import { Crossings, crossingAdvice, describeCrossing, recordWithCrossings } from './crossings.ts';
 import { backgroundGoal, changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN, writeBackGoal } from './goals.ts';
 import { keepFinding } from './kept-finding.ts';
-import { type ProgramSpec, programOf } from './program.ts';
+import { createCrashProgram, type ProgramSpec } from './program.ts';
 import type { CrashRecord, State } from './record.ts';
 import type { Model } from './replay.ts';
 import { type Crash, StateChecker } from './state-checker.ts';
@@ -86,7 +86,7 @@ interface Task {
 export async function searchCrashes(options: SearchOptions): Promise<CrashResult> {
   const { signal, budgetMs } = options;
   const bootId = options.kinds.includes('power-cut') ? undefined : hostBootId();
-  const trials = new Trials(programOf(options.program), options.work, options.fileSystem, bootId);
+  const trials = new Trials(createCrashProgram(options.program), options.work, options.fileSystem, bootId);
   const close = (): void => void trials.close();
   let search: Search | undefined;
   signal.addEventListener('abort', close);

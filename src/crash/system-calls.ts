@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { release } from 'node:os';
 import { type Inode, SYNC_XATTR_PREFIX } from '../cluster/fuse/index.ts';
-import { auditArchitecture, encodeFilter, findTool, pathOf, toolFailed } from '../cluster/namespaces/index.ts';
+import { auditArchitecture, encodeFilter, findTool, toolFailed, toolPath } from '../cluster/namespaces/index.ts';
 
 /** The kernel's numbers on x86-64 and on 64-bit Arm, or -1 if there is no such call. */
 const numbers = {
@@ -36,11 +36,11 @@ let isPossible: boolean | undefined;
 
 /** Whether this machine has Perl, and a kernel that reports system calls to another process (Linux 5.0). */
 export function canMakeSystemCalls(): boolean {
-  const probe = [...filterCommand(['/'], false), pathOf('unshare'), '--version'];
+  const probe = [...filterCommand(['/'], false), toolPath('unshare'), '--version'];
   isPossible ??=
     ['x64', 'arm64'].includes(process.arch) &&
     findTool('perl') !== undefined &&
-    spawnSync(pathOf('unshare'), ['--pid', '--fork', '--', ...probe], { stdio: 'ignore' }).status === 0;
+    spawnSync(toolPath('unshare'), ['--pid', '--fork', '--', ...probe], { stdio: 'ignore' }).status === 0;
   return isPossible;
 }
 
@@ -117,5 +117,5 @@ function runPerl(job: string, lines: readonly string[]): string[] {
 /** Perl gets the text, because the mounts of a sandbox may hide the package's files. */
 function perlCommand(job: string): string[] {
   const named = Object.entries(numbers).map(([name, each]) => `${name}=${each[cpu]}`);
-  return [pathOf('perl'), '-e', readFileSync(new URL('./system-calls.pl', import.meta.url), 'utf8'), named.join(), job];
+  return [toolPath('perl'), '-e', readFileSync(new URL('./system-calls.pl', import.meta.url), 'utf8'), named.join(), job];
 }

@@ -60,7 +60,7 @@ if (firstRequest.length === 0) {
 for (let [limit, kind] = firstRequest; ; [limit, kind] = nextRequest()) {
   const verdict = await check(planAfterCrash(Number(limit)), kind === 'power-cut' ? kind : 'kill');
   explain(verdict);
-  if (verdict.outcome !== 'pass' || !isSandboxEmpty()) process.exit(checkExitCodes[endingOf(verdict)]);
+  if (verdict.outcome !== 'pass' || !isSandboxEmpty()) process.exit(checkExitCodes[classifyVerdict(verdict)]);
   writeSync(4, `${checkExitCodes.valid}\n`);
 }
 
@@ -81,7 +81,7 @@ function isSandboxEmpty(): boolean {
 }
 
 function explain(verdict: RunVerdict): void {
-  const ending = endingOf(verdict);
+  const ending = classifyVerdict(verdict);
   if (ending === 'valid') return;
   const { headline, lede } = explainOutcome(verdict);
   const text = stepLines(stepsOf(verdict)[0]) ?? (verdict.failedNodes === undefined && ending === 'invalid' ? [lede] : []);
@@ -151,7 +151,7 @@ function check(plan: Plan, kind: 'kill' | 'power-cut'): Promise<RunVerdict> {
   });
 }
 
-function endingOf({ outcome, code, results }: RunVerdict): keyof typeof checkExitCodes {
+function classifyVerdict({ outcome, code, results }: RunVerdict): keyof typeof checkExitCodes {
   if (outcome === 'pass') return 'valid';
   if (outcome !== 'violation') return code === NOT_REPEATABLE_CODE ? 'skipped' : 'unknown';
   return Object.values(results).every(({ findings }) => findings.every(({ rule }) => rule === NO_SERVICE_RULE)) ? 'timeout' : 'invalid';

@@ -17,7 +17,7 @@ import { hostBootId, runTool } from '../cluster/namespaces/index.ts';
 import { badInput, type FaultlineError, type Ms, orUndefined, withoutColors } from '../core/index.ts';
 import { formatCount, formatDuration } from '../report/index.ts';
 import type { JobLimit } from '../run/index.ts';
-import { contentOf, FOLDER_MODE } from './disk-state.ts';
+import { FOLDER_MODE, folderToVolumeCalls } from './disk-state.ts';
 import type { Judgement, Program } from './program.ts';
 import { CrashRecord, type Moment, type State } from './record.ts';
 import { type Contents, fileSystemOf, type Model } from './replay.ts';
@@ -153,8 +153,9 @@ export class Trials {
     if (text === undefined) return;
     const folder = this.#newFolder();
     const { code } = await this.#runOnce(folder, { text, output: 'errors', bootId: this.bootId, limitMs });
-    if (code !== 0) throw badInput('set-up-failed', `--set-up: expected exit code 0, but the command ${failureOf(folder, code, limitMs)}`);
-    this.#contents = new Map([['.', contentOf(join(folder, 'data'))]]);
+    if (code !== 0)
+      throw badInput('set-up-failed', `--set-up: expected exit code 0, but the command ${describeCommandFailure(folder, code, limitMs)}`);
+    this.#contents = new Map([['.', folderToVolumeCalls(join(folder, 'data'))]]);
   }
 
   async runWorkload({ limitMs, watch, moment, check, watchesRenames, wrap = String }: WorkloadOptions): Promise<WorkloadRun> {
@@ -200,7 +201,7 @@ export class Trials {
       if (events.has('output-lost') && code !== undefined) throw overwrittenLines();
       const output = fs.readFileSync(outputFile);
       const record = new CrashRecord(this.#contents, calls, output, this.program.marksIn(output), startMs);
-      const failure = code === 0 ? undefined : failureOf(folder, code, limitMs);
+      const failure = code === 0 ? undefined : describeCommandFailure(folder, code, limitMs);
       const run = {
         record,
         failure,
@@ -259,7 +260,7 @@ export class Trials {
     const { code, hasReadBootId } = await sandbox.run({ ...command, text: wrap(command.text), input: 'lines', output: 'output', bootId });
     if (this.#isClosed) throw new Interrupted();
     const output = code === 0 ? [] : readOutput(outputFile);
-    const ending = endingOf(code, command.limitMs);
+    const ending = describeCommandExit(code, command.limitMs);
     const result = { ...this.program.judge(code, output), ending, output, hasReadBootId, tookMs: performance.now() - startMs };
     if (code === 0 || !fs.existsSync(results)) return result;
     const kept = join(this.#root, randomUUID());
@@ -323,20 +324,23 @@ function overwrittenLines(): FaultlineError {
 const SHOWN_LINES_MAX = 12;
 
 /** The lines of a command's output for a message: the first and the last ones. */
-export function excerptOf(lines: readonly string[]): string[] {
+export function excerptOutput(lines: readonly string[]): string[] {
   const half = SHOWN_LINES_MAX / 2;
   return lines.length <= SHOWN_LINES_MAX + 1
     ? [...lines]
     : [...lines.slice(0, half), `(${formatCount(lines.length - SHOWN_LINES_MAX)} lines left out)`, ...lines.slice(-half)];
 }
 
-function endingOf(code: number | undefined, limitMs: Ms): string {
+function describeCommandExit(code: number | undefined, limitMs: Ms): string {
   return code === undefined ? `did not end within ${formatDuration(limitMs)}` : `exited with code ${code}`;
 }
 
-function failureOf(folder: string, code: number | undefined, limitMs: Ms): string {
+function describeCommandFailure(folder: string, code: number | undefined, limitMs: Ms): string {
   const errors = readOutput(join(folder, 'errors'));
-  return [endingOf(code, limitMs), ...excerptOf(errors.length > 0 ? errors : readOutput(join(folder, 'lines')).slice(-3))].join('\n  ');
+  return [
+    describeCommandExit(code, limitMs),
+    ...excerptOutput(errors.length > 0 ? errors : readOutput(join(folder, 'lines')).slice(-3)),
+  ].join('\n  ');
 }
 
 function readOutput(file: string): string[] {

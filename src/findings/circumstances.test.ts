@@ -10,7 +10,7 @@ import {
   findingsInOrder,
   nameScenarios,
   orderFindings,
-  outlineOf,
+  outlineViolation,
   StatusLog,
   withCircumstances,
 } from './index.ts';
@@ -107,7 +107,7 @@ describe('the scenario of a finding', () => {
 
   it('decides between losses that may both have come first: the one with a single scenario leads', () => {
     const losses = [missed('lost-write', 1100, 3700, 'vague'), missed('lost-write', 1200, 1900, 'exact')];
-    expect(outlineOf(orderFindings(resultsOf(losses, { scenarios, faults })))?.first.finding.key).toBe('exact');
+    expect(outlineViolation(orderFindings(resultsOf(losses, { scenarios, faults })))?.first.finding.key).toBe('exact');
   });
 
   it('may be a later one if there are too many to name', () => {
@@ -161,7 +161,7 @@ describe('the order of findings', () => {
 
 describe('the headline of a violation', () => {
   const headline = (...findings: Finding[]) => {
-    const outline = outlineOf(resultsOf(findings));
+    const outline = outlineViolation(resultsOf(findings));
     return outline && describeViolation(outline);
   };
 

@@ -13,7 +13,7 @@ import {
 } from '../core/index.ts';
 import { withFittingAdvice } from './advice.ts';
 import { Causes, type RecordOfFaults } from './causes.ts';
-import { scenariosOf, spanOf } from './dating.ts';
+import { dateFinding, scenariosOf } from './dating.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { missedWriteOf } from './missed-write.ts';
 import { latestLeader, type StatusLog } from './node-states.ts';
@@ -52,7 +52,7 @@ function mapFindings(results: Results, change: (finding: Finding, checker: strin
 function withDate(finding: Finding, checker: string, record: RecordOfRun): Finding {
   const { history, statuses, faults } = record;
   const leaderAt = (atMs: Ms): NodeId | undefined => latestLeader(statuses?.at(atMs, faults) ?? [])?.node;
-  const when = finding.when ?? spanOf(finding, checker, { history, leaderAt, fellBehindAtMs: () => statuses?.fellBehindAtMs() });
+  const when = finding.when ?? dateFinding(finding, checker, { history, leaderAt, fellBehindAtMs: () => statuses?.fellBehindAtMs() });
   if (when === undefined) return finding;
   const scenarios = scenariosOf({ checker, finding }, when, record.scenarios ?? [], faults);
   const states = statesOf(finding, when.toMs, checker, record).filter(({ nodes }) => nodes.length > 0);

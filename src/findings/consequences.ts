@@ -3,8 +3,8 @@ import { type Finding, isKnown, type RunVerdict } from '../core/index.ts';
 import { crash } from './kinds/crash.ts';
 import { askKind } from './kinds/index.ts';
 import { readAs } from './kinds/kind.ts';
-import { anomalyKindOf, nodeOf, wrongAnswerOf } from './kinds/linearizability.ts';
-import { outlineOf } from './outline.ts';
+import { anomalyKindOf, blamedNode, wrongAnswerOf } from './kinds/linearizability.ts';
+import { outlineViolation } from './outline.ts';
 
 /**
  * The effect of a violation on clients, in one sentence: `A client read 3 after 5 had been acknowledged.`, or that no client noticed, which
@@ -15,7 +15,7 @@ export function describeClientLoss({ results, ops }: Pick<RunVerdict, 'results' 
   const lostCount = found.filter((finding) => anomalyKindOf(finding) === 'lost-write' && !isKnown(finding)).length;
   // Each finding is about one key, which may have lost several writes.
   if (lostCount > 1) return `At least ${lostCount} acknowledged writes are gone.`;
-  const outline = outlineOf(results);
+  const outline = outlineViolation(results);
   if (outline === undefined) return undefined;
   const { finding: leading } = outline.harm ?? outline.first;
   const effect = askKind(leading, (kind, parsed) => kind.effect?.(parsed, ops));
@@ -40,7 +40,7 @@ export function nodeToBlame(finding: Finding): string | undefined {
   const { node, about, harm, trace = [] } = finding;
   if (node !== undefined) return node;
   const wrong = wrongAnswerOf(finding);
-  if (wrong?.kind === 'stale-read') return nodeOf(wrong);
+  if (wrong?.kind === 'stale-read') return blamedNode(wrong);
   const [first, ...others] = new Set(trace.map((event) => event.node));
   const isOwnMistake = others.length === 0 && about?.isConsequence !== true && harm !== 'split';
   return (isOwnMistake ? first : undefined) ?? readAs(crash, finding)?.node;

@@ -33,15 +33,15 @@ interface DatedRecord {
 }
 
 /** Undefined if the finding cites nothing that has a time. */
-export function spanOf(finding: Finding, checker: string, record: DatedRecord): Span | undefined {
+export function dateFinding(finding: Finding, checker: string, record: DatedRecord): Span | undefined {
   const { history } = record;
   const missed = missedWriteOf(finding, history);
   if (missed?.mayBeLost === true) return { fromMs: lastShownMs(missed, record), toMs: missed.read.toMs };
   const { fromNs, toNs } = wrongAnswerOf(finding)?.answer ?? {};
   if (fromNs !== undefined && toNs !== undefined) return { fromMs: fromNs / 1e6, toMs: toNs / 1e6 };
-  const atMs = mistakeMs(finding, history) ?? timeOf(finding.evidence?.['event'], history);
+  const atMs = mistakeMs(finding, history) ?? citedEventMs(finding.evidence?.['event'], history);
   if (atMs !== undefined) return { fromMs: atMs, toMs: atMs };
-  const citedMs = (finding.events ?? []).flatMap((index) => timeOf(index, history) ?? []);
+  const citedMs = (finding.events ?? []).flatMap((index) => citedEventMs(index, history) ?? []);
   if (citedMs.length > 0) return { fromMs: citedMs.reduce((a, b) => Math.min(a, b)), toMs: citedMs.reduce((a, b) => Math.max(a, b)) };
   return checker === 'liveness' ? outageSpan(finding, record) : undefined;
 }
@@ -52,7 +52,7 @@ function mistakeMs({ trace = [] }: Finding, history: History): Ms | undefined {
   return times.length === 0 ? undefined : Math.max(...times) - monotonicStartOf(history);
 }
 
-function timeOf(index: unknown, history: History): Ms | undefined {
+function citedEventMs(index: unknown, history: History): Ms | undefined {
   const event = typeof index === 'number' ? citedEvent(history, index) : undefined;
   return event === undefined ? undefined : event.time / 1e6;
 }
@@ -120,7 +120,7 @@ export function scenariosOf(
     .flatMap((result) => result.spans.map((ran) => ({ result, ran })))
     .filter(({ result, ran }) => overlap(ran, span) && hasInjected(faults, result, ran))
     .sort((a, b) => a.ran.fromMs - b.ran.fromMs);
-  const suspects = suspectsOf(finding, span, faults);
+  const suspects = findSuspectFaults(finding, span, faults);
   const withFault = attempts.filter(({ result, ran }) => hasInjected(suspects, result, ran));
   const unrecovered = checker === 'liveness' ? results.filter(({ didNotRecover }) => didNotRecover === true) : [];
   const candidates = (withFault.length > 0 ? withFault : attempts.slice(-1)).map(({ result }) => result);
@@ -152,7 +152,7 @@ function withoutLatest(scenarios: FindingScenario[]): FindingScenario[] {
  * The faults of that time. An application's query may come long after its calls, so its checker has named the faults on their path.
  * Then only those count.
  */
-function suspectsOf(finding: Finding, span: Span, faults: readonly FaultReport[]): FaultReport[] {
+function findSuspectFaults(finding: Finding, span: Span, faults: readonly FaultReport[]): FaultReport[] {
   const active = faults.filter(({ beganAtMs, endedAtMs = Infinity }) => {
     return beganAtMs !== undefined && overlap({ fromMs: beganAtMs, toMs: endedAtMs }, span);
   });

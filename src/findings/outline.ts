@@ -16,7 +16,7 @@ export interface Outline {
 }
 
 /** Undefined if no finding proves a violation. Known findings are left out. */
-export function outlineOf(results: Results): Outline | undefined {
+export function outlineViolation(results: Results): Outline | undefined {
   const [first, ...rest] = findingsInOrder(results).filter(
     ({ checker, finding }) => results[checker]?.verdict === 'invalid' && !isKnown(finding),
   );

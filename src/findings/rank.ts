@@ -2,7 +2,7 @@
 import { type CheckerResult, type Finding, isKnown, type Ms } from '../core/index.ts';
 import { askKind } from './kinds/index.ts';
 import { RANKS_OF_KINDS } from './kinds/kind.ts';
-import { nodeOf, wrongAnswerOf } from './kinds/linearizability.ts';
+import { blamedNode, wrongAnswerOf } from './kinds/linearizability.ts';
 import { transactionsOf } from './kinds/transactions.ts';
 
 /** Rank of a finding whose rule has none. */
@@ -133,12 +133,12 @@ export function orderFindings(results: Results): Results {
 
 /** Of equally clear findings, the one with the fewest possible scenarios tells best where to look. */
 function byClarity(a: Finding, b: Finding): number {
-  return rankOf(a) - rankOf(b) || (a.scenarios?.length ?? 1) - (b.scenarios?.length ?? 1);
+  return rankByDetail(a) - rankByDetail(b) || (a.scenarios?.length ?? 1) - (b.scenarios?.length ?? 1);
 }
 
-function rankOf(finding: Finding): number {
+function rankByDetail(finding: Finding): number {
   const wrong = wrongAnswerOf(finding);
-  const namesNode = wrong !== undefined && nodeOf(wrong) !== undefined;
+  const namesNode = wrong !== undefined && blamedNode(wrong) !== undefined;
   return (finding.cause === undefined ? 4 : 0) + (namesNode ? 0 : 2) + (wrong?.smallest === undefined ? 1 : 0);
 }
 

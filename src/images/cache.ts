@@ -9,7 +9,7 @@ import { isAbsolute, join } from 'node:path';
 import { badInput, type FaultlineError, messageOf, orUndefined } from '../core/index.ts';
 import type { Image } from './image.ts';
 import type { LayerStore } from './layers.ts';
-import { digestOf } from './manifests.ts';
+import { sha256Digest } from './manifests.ts';
 
 /** After this time, a work folder counts as abandoned even if its process cannot be looked up. */
 const WORK_AGE_MAX_MS = 24 * 3_600_000;
@@ -37,7 +37,7 @@ export function storeImage(folder: string, image: Omit<Unpacked, 'root'>): Unpac
 }
 
 export const sharedLayers: LayerStore = {
-  folderOf: (diffId) => join(cacheFolder(), `layer-${digestOf(diffId).slice(7)}`),
+  folderOf: (diffId) => join(cacheFolder(), `layer-${sha256Digest(diffId).slice(7)}`),
   store(diffId, folder) {
     const target = sharedLayers.folderOf(diffId);
     try {
@@ -141,7 +141,7 @@ function cacheFolder(): string {
 }
 
 const folderOf = (digest: string) => join(cacheFolder(), digest.replace(':', '-'));
-const fileOfName = (name: string) => join(cacheFolder(), 'names', digestOf(`${process.arch} ${name}`).slice(7));
+const fileOfName = (name: string) => join(cacheFolder(), 'names', sha256Digest(`${process.arch} ${name}`).slice(7));
 const namesIn = (folder: string) => orUndefined(() => fs.readdirSync(folder)) ?? [];
 /** Hosts and containers may share a cache, but a pid has a meaning in only one of them. */
-const pidSpace = () => digestOf(`${hostname()} ${orUndefined(() => fs.readlinkSync('/proc/self/ns/pid'))}`).slice(7, 15);
+const pidSpace = () => sha256Digest(`${hostname()} ${orUndefined(() => fs.readlinkSync('/proc/self/ns/pid'))}`).slice(7, 15);

@@ -8,7 +8,7 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { badInput, isJsonObject, messageOf, orUndefined, parseJson } from '../core/index.ts';
 import { isCacheError } from './cache.ts';
-import { digestOf } from './manifests.ts';
+import { sha256Digest } from './manifests.ts';
 
 const INSPECT_TIMEOUT_MS = 30_000;
 const EXPORT_TIMEOUT_MS = 3_600_000;
@@ -33,7 +33,7 @@ export function enginesToAsk(): Engine[] {
 }
 
 function engineOfContext(name: string, settings: string): Engine {
-  const id = digestOf(name).slice('sha256:'.length);
+  const id = sha256Digest(name).slice('sha256:'.length);
   const host = jsonAt(join(settings, 'contexts/meta', id, 'meta.json'), 'Endpoints', 'docker', 'Host');
   if (host === undefined) throw badInput('engine-unreachable', `expected the Docker context "${name}" in ${settings}, found none`);
   const certificates = join(settings, 'contexts/tls', id, 'docker');

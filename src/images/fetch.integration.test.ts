@@ -10,7 +10,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { orUndefined } from '../core/index.ts';
 import { until } from '../test-wait.ts';
 import { fetchImage } from './index.ts';
-import { digestOf } from './manifests.ts';
+import { sha256Digest } from './manifests.ts';
 import { contentsOf, detailsOf, useScratch } from './test-cache.ts';
 import {
   buildImage,
@@ -164,7 +164,7 @@ describe.skipIf(!hasPrograms && process.env['FAULTLINE_REQUIRE_PROGRAMS'] !== '1
     const Host = way === 'TCP' ? `tcp://127.0.0.1:${(engine.address() as AddressInfo).port}` : `unix://${scratch('other.sock')}`;
     vi.stubEnv('DOCKER_HOST', way === 'a context' ? '' : Host);
     vi.stubEnv('DOCKER_CONFIG', scratch());
-    const meta = scratch('contexts/meta', digestOf('desktop').slice(7));
+    const meta = scratch('contexts/meta', sha256Digest('desktop').slice(7));
     fs.mkdirSync(meta, { recursive: true });
     fs.writeFileSync(`${meta}/meta.json`, JSON.stringify({ Endpoints: { docker: { Host } } }));
     fs.writeFileSync(scratch('config.json'), JSON.stringify({ currentContext: way === 'a context' ? 'desktop' : 'missing' }));

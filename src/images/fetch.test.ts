@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
 import { cleanImages, fetchImage, type Image, referenceFrom, userOf } from './index.ts';
-import { digestOf, JSON_BYTES_MAX, LAYER_COUNT_MAX } from './manifests.ts';
+import { JSON_BYTES_MAX, LAYER_COUNT_MAX, sha256Digest } from './manifests.ts';
 import { fullName } from './references.ts';
 import { contentsOf, useScratch } from './test-cache.ts';
 import { buildImage, type Entry, ownArchitecture, tagImage, tarOf, writeBlob, writeIndex, writeManifest } from './test-images.ts';
@@ -176,16 +176,16 @@ describe('indexes', () => {
 
 describe('archives', () => {
   async function oldSave(text: string, actual = text): Promise<{ entries: Entry[]; digest: string }> {
-    const diffId = digestOf(await tarOf([{ path: 'x', content: text }]));
+    const diffId = sha256Digest(await tarOf([{ path: 'x', content: text }]));
     const config = JSON.stringify({ os: 'linux', architecture: ownArchitecture, rootfs: { diff_ids: [diffId, diffId] } });
-    const Config = `${digestOf(config).slice(7)}.json`;
+    const Config = `${sha256Digest(config).slice(7)}.json`;
     const entries = [
       { path: '1/layer.tar', content: await tarOf([{ path: 'x', content: actual }]) },
       { path: '2/layer.tar', symlink: '../1/layer.tar' },
       { path: Config, content: config },
       { path: 'manifest.json', content: JSON.stringify([{ Config, RepoTags: ['app:1'], Layers: ['1/layer.tar', '2/layer.tar'] }]) },
     ];
-    return { entries, digest: digestOf(config) };
+    return { entries, digest: sha256Digest(config) };
   }
 
   it('of old Docker are read once, also gzipped, and again after a change', async () => {

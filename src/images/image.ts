@@ -71,7 +71,7 @@ export function readConfig(bytes: Buffer): { settings: Settings; diffIds: readon
     command: Cmd ?? [],
     env: Object.fromEntries((Env ?? []).filter((pair) => pair.indexOf('=') > 0).map((pair) => pair.split(/=(.*)/s))),
     volumes: [...new Set(Object.keys(Volumes ?? {}).map((path) => resolve('/', path)))],
-    tcpPorts: [...new Set(Object.keys(ExposedPorts ?? {}).flatMap(tcpPortsOf))].sort((a, b) => a - b),
+    tcpPorts: [...new Set(Object.keys(ExposedPorts ?? {}).flatMap(parseExposedPorts))].sort((a, b) => a - b),
     ...defined({
       workingDir: WorkingDir ? resolve('/', WorkingDir) : undefined,
       user: User || undefined,
@@ -82,7 +82,7 @@ export function readConfig(bytes: Buffer): { settings: Settings; diffIds: readon
   return { settings, diffIds: rootfs.diff_ids ?? [] };
 }
 
-function tcpPortsOf(exposed: string): number[] {
+function parseExposedPorts(exposed: string): number[] {
   const [, first, last = first] = /^(\d+)(?:-(\d+))?(?:\/tcp)?$/i.exec(exposed) ?? [];
   return Array.from({ length: Math.min(Number(last), 65_535) - Number(first) + 1 }, (_, offset) => Number(first) + offset);
 }
@@ -101,7 +101,7 @@ function signalName(given: string): string {
  * then of the working folder; else root. Entrypoints that start as root change to that owner, which a container with one mapped id cannot do.
  */
 export function userOf(image: Image, given?: string): ImageUser {
-  const users = rowsOf(image, '/etc/passwd');
+  const users = readAccountRows(image, '/etc/passwd');
   const describe = (uid: number, why: string, gid: number, row = users.find((user) => Number(user[2]) === uid)): ImageUser => ({
     uid,
     gid: row === undefined ? gid : Number(row[3]),
@@ -113,7 +113,7 @@ export function userOf(image: Image, given?: string): ImageUser {
   if (wanted !== undefined) {
     const idOf = (name: string, file: string): [id: number, row?: string[]] => {
       if (/^\d{0,10}$/.test(name)) return [Number(name)];
-      const rows = rowsOf(image, file);
+      const rows = readAccountRows(image, file);
       const row = rows.find(([first]) => first === name);
       if (row !== undefined) return [Number(row[2]), row];
       const hint = didYouMean(
@@ -137,7 +137,7 @@ export function userOf(image: Image, given?: string): ImageUser {
   return describe(0, 'because its image names no other user', 0);
 }
 
-function rowsOf({ root }: Image, file: string): string[][] {
+function readAccountRows({ root }: Image, file: string): string[][] {
   const lines = orUndefined(() => readFileSync(join(root, resolveInImage(root, file)), 'utf8').split('\n')) ?? [];
   return lines.map((line) => line.trim().split(':')).filter(([name, , id = '']) => !name?.startsWith('#') && /^\d+$/.test(id));
 }

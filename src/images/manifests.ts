@@ -47,7 +47,7 @@ export async function readLayout(locate: (name: string) => string, tag: string):
     // Entries of one name that differ in their platforms are one image. Docker lists attestations without either.
     const idOf = (entry: Descriptor) => (entry.platform && namesOf(entry).length === 0 ? '' : entry.digest);
     const images = listed.filter(({ annotations }) => annotations?.['io.containerd.manifest.subject'] === undefined);
-    return partsOf(await chooseManifest(withTag(images, tag, namesOf, idOf), async (digest) => readJson(blob(digest))), blob);
+    return locateManifestParts(await chooseManifest(withTag(images, tag, namesOf, idOf), async (digest) => readJson(blob(digest))), blob);
   }
   if (!has('manifest.json')) {
     const found = has('Dockerfile') || has('Containerfile') ? 'a Dockerfile' : 'no image in index.json or manifest.json';
@@ -58,7 +58,7 @@ export async function readLayout(locate: (name: string) => string, tag: string):
   const [{ Config, Layers }] = withTag(saved, tag, namesOf, (image) => image.Config);
   checkLimit(Layers?.length ?? 0, LAYER_COUNT_MAX, 'layers');
   // The name of a config is its digest. The name of a layer may be another id, so only its diff_id verifies it.
-  const digest = digestOf(readJson(locate(Config)));
+  const digest = sha256Digest(readJson(locate(Config)));
   checkDigest(digest, `sha256:${/([0-9a-f]{64})(\.json)?$/.exec(Config)?.[1] ?? digest.slice(7)}`);
   return { digest, config: { file: locate(Config), digest }, layers: (Layers ?? []).map((name) => ({ file: locate(name) })) };
 }
@@ -87,7 +87,7 @@ export async function chooseManifest(start: readonly { digest: string }[], load:
     checkLimit(count, MANIFEST_COUNT_MAX, 'nested indexes');
     const { digest } = ahead[0];
     const bytes = await load(digest);
-    checkDigest(digestOf(bytes), digest);
+    checkDigest(sha256Digest(bytes), digest);
     const { manifests, config, layers } = parse(indexOrManifest, bytes, 'manifest');
     if (config !== undefined) {
       checkLimit(layers?.length ?? 0, LAYER_COUNT_MAX, 'layers');
@@ -101,7 +101,7 @@ export async function chooseManifest(start: readonly { digest: string }[], load:
   return refusePlatform([...others].join(', ') || 'none');
 }
 
-export function partsOf({ digest, config, layers }: Manifest, fileOf: (digest: string) => string): Parts {
+export function locateManifestParts({ digest, config, layers }: Manifest, fileOf: (digest: string) => string): Parts {
   const partOf = (blob: string) => ({ file: fileOf(blob), digest: blob });
   return { digest, config: partOf(config), layers: layers.map(partOf) };
 }
@@ -115,14 +115,14 @@ function refusePlatform(found: string): never {
 }
 
 export async function verify({ file, digest }: Part): Promise<void> {
-  checkLimit(sizeOf(file), IMAGE_BYTES_MAX, 'bytes in an image');
+  checkLimit(requiredFileBytes(file), IMAGE_BYTES_MAX, 'bytes in an image');
   if (digest === undefined) return;
   const hash = createHash('sha256');
   for await (const chunk of createReadStream(file, { highWaterMark: 2 ** 20 })) hash.update(chunk);
   checkDigest(`sha256:${hash.digest('hex')}`, digest);
 }
 
-export function digestOf(bytes: Uint8Array | string): string {
+export function sha256Digest(bytes: Uint8Array | string): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 }
 
@@ -131,11 +131,11 @@ function checkDigest(found: string, expected: string): void {
 }
 
 export function readJson(file: string): Buffer {
-  checkLimit(sizeOf(file), JSON_BYTES_MAX, 'bytes of JSON');
+  checkLimit(requiredFileBytes(file), JSON_BYTES_MAX, 'bytes of JSON');
   return readFileSync(file);
 }
 
-function sizeOf(file: string): number {
+function requiredFileBytes(file: string): number {
   const stats = orUndefined(() => statSync(file));
   if (!stats?.isFile()) throw badImage(`expected the file ${file.split('/').slice(-2).join('/')} in the image, found none`);
   return stats.size;

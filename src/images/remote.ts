@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { badInput, brief, errorCode, type FaultlineError, messageOf } from '../core/index.ts';
 import { inWorkFolder } from './cache.ts';
 import { enginesToAsk, idInEngine, saveFromEngine } from './engine.ts';
-import { chooseManifest, digestOf, JSON_BYTES_MAX, type Parts, partsOf, readJson } from './manifests.ts';
+import { chooseManifest, JSON_BYTES_MAX, locateManifestParts, type Parts, readJson, sha256Digest } from './manifests.ts';
 import { fullName, noImage } from './references.ts';
 
 const INSPECT_TIMEOUT_MS = 30_000;
@@ -34,7 +34,7 @@ export async function findRemote(reference: string, progress: (line: string) => 
     throw badInput('bad-image-name', 'expected a name like app:1.0, a path that begins with ./ or /, or a transport like oci:DIR:TAG');
   }
   if (transport === 'containers-storage:') {
-    const version = digestOf(await inWorkFolder((work) => skopeo(['--tmpdir', work, 'inspect', '--raw'], reference)));
+    const version = sha256Digest(await inWorkFolder((work) => skopeo(['--tmpdir', work, 'inspect', '--raw'], reference)));
     return local(version, (work) => copy(reference, [], work));
   }
   const found = transport === 'docker://' ? undefined : await inEngines(name, transport !== undefined, progress);
@@ -73,7 +73,7 @@ async function inRegistry(name: string): Promise<Remote> {
   const pinned = (digest: string) => `docker://${name.replace(/(@sha256)?:[^:/]+$/, '')}@${digest}`;
   const [, given] = name.split('@');
   const top = given === undefined ? await inspect(`docker://${name}`) : undefined;
-  const version = given ?? digestOf(top ?? '');
+  const version = given ?? sha256Digest(top ?? '');
   const choose = async () => {
     const { digest } = await chooseManifest([{ digest: version }], async (next) => (next === version && top) || inspect(pinned(next)));
     return { digest, copy: (work: string) => copy(pinned(digest), isLoopback ? ['--src-tls-verify=false'] : [], work) };
@@ -86,7 +86,9 @@ async function copy(source: string, flags: string[], work: string): Promise<Part
   const folder = join(work, 'copy');
   await skopeo(['--tmpdir', work, 'copy', '--quiet', '--retry-times=2', ...flags], source, `dir:${folder}`);
   const bytes = readJson(join(folder, 'manifest.json'));
-  return partsOf(await chooseManifest([{ digest: digestOf(bytes) }], async () => bytes), (digest) => join(folder, digest.slice(7)));
+  return locateManifestParts(await chooseManifest([{ digest: sha256Digest(bytes) }], async () => bytes), (digest) =>
+    join(folder, digest.slice(7)),
+  );
 }
 
 function skopeo(args: string[], source: string, ...target: string[]): Promise<Buffer> {

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, vi } from 'vitest';
-import { digestOf } from './manifests.ts';
+import { sha256Digest } from './manifests.ts';
 
 /** Gives each test of a file an empty folder with its own cache, and an engine without images in place of the machine's. */
 export function useScratch(): (...names: string[]) => string {
@@ -37,7 +37,9 @@ export function detailsOf(root: string): string[] {
   const all = walk(root);
   return all.map(([name, stats]) => {
     const firstName = all.find(([, other]) => other.ino === stats.ino)?.[0];
-    return [name, stats.mode.toString(8), stats.isDirectory() ? '' : stats.mtimeMs, firstName, digestOf(contents[name] ?? '')].join(' ');
+    return [name, stats.mode.toString(8), stats.isDirectory() ? '' : stats.mtimeMs, firstName, sha256Digest(contents[name] ?? '')].join(
+      ' ',
+    );
   });
 }
 

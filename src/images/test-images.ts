@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { packTar, type TarHeader } from 'modern-tar';
 import { until } from '../test-wait.ts';
-import { digestOf } from './manifests.ts';
+import { sha256Digest } from './manifests.ts';
 
 /** A file with `content`, a `symlink`, a `hardLink`, a copy of the host's file or folder `from`, or else a folder. */
 export interface Entry {
@@ -67,7 +67,7 @@ export async function writeManifest(folder: string, spec: ImageSpec): Promise<De
   const layers = tars.map((tar) =>
     writeBlob(folder, `${OCI}.layer.v1.tar${compression === 'none' ? '' : `+${compression}`}`, compress(tar)),
   );
-  const rootfs = { type: 'layers', diff_ids: tars.map(digestOf) };
+  const rootfs = { type: 'layers', diff_ids: tars.map(sha256Digest) };
   // Podman builds only on an image with an entry for each layer.
   const history = tars.map(() => ({}));
   const configBlob = writeBlob(folder, `${OCI}.config.v1+json`, JSON.stringify({ os: 'linux', architecture, config, rootfs, history }));
@@ -81,7 +81,7 @@ export function writeIndex(folder: string, manifests: readonly Descriptor[]): De
 }
 
 export function writeBlob(folder: string, mediaType: string, bytes: Uint8Array | string): Descriptor {
-  const digest = digestOf(bytes);
+  const digest = sha256Digest(bytes);
   fs.mkdirSync(join(folder, 'blobs/sha256'), { recursive: true });
   fs.writeFileSync(join(folder, 'blobs/sha256', digest.slice(7)), bytes);
   return { mediaType, digest, size: Buffer.byteLength(bytes) };

@@ -1,4 +1,11 @@
-import { type Cluster, clocksOf, type Disks as DiskCalls, type DiskEffect, type PowerCutLoss, processesOf } from '../cluster/index.ts';
+import {
+  type Cluster,
+  clocksOrFailing,
+  type Disks as DiskCalls,
+  type DiskEffect,
+  type PowerCutLoss,
+  processesOf,
+} from '../cluster/index.ts';
 import {
   type Clock,
   type ClockRule,
@@ -397,12 +404,12 @@ export function createClockSkews(cluster: Pick<Cluster, 'clock' | 'clocks'>, pla
     begin(fault, node, rule, done) {
       const own = skews.get(node) ?? new Map<string, Skew>();
       skews.set(node, own.set(fault, { rule, sinceMs: cluster.clock.now() }));
-      clocksOf(cluster).skew(node, sum(node, own), done);
+      clocksOrFailing(cluster).skew(node, sum(node, own), done);
     },
     end(fault, node, done) {
       const own = skews.get(node);
       if (own === undefined || !own.delete(fault)) return done();
-      clocksOf(cluster).skew(node, own.size === 0 ? undefined : sum(node, own), done);
+      clocksOrFailing(cluster).skew(node, own.size === 0 ? undefined : sum(node, own), done);
     },
   };
 

@@ -19,25 +19,25 @@ export const scenarioGroups: readonly Section[] = [
     title: 'Failovers',
     introduction:
       'These are [the default of a cluster](../guides/suites.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order. A pass lists those that were not triggered under `not tested`.',
-    scenarios: membersOf('failover'),
+    scenarios: scenariosInGroup('failover'),
   },
   {
     title: 'For databases',
     introduction:
       'These are for a system without services, and most need [a few lines in its module](../guides/snapshots-and-members.md). A default run adds `member-returns`, `snapshot-catch-up` and `full-speed` to its time limit, and `unsynced-ack` if it has no failovers. `--scenario all` and `--budget` have all of them. A suite that names its `faults` beside `scenarios: true` has none.',
-    scenarios: membersOf('database'),
+    scenarios: scenariosInGroup('database'),
   },
   {
     title: 'For applications',
     introduction:
       'These are part of [the default of a system with services](../guides/applications.md#faults), and of a suite with `nemesis.scenarios: true` and no `interval`. There they need a time limit of at least 20 s. Each has a goal at each service or link where it applies.',
-    scenarios: membersOf('application'),
+    scenarios: scenariosInGroup('application'),
   },
   {
     title: 'For coverage',
     introduction:
       'These bring each kind of fault to each service or link. The faults of any scenario or schedule can meet their [goals](../concepts.md), and a pass lists the open ones under `not tested`.',
-    scenarios: membersOf('coverage'),
+    scenarios: scenariosInGroup('coverage'),
   },
   {
     title: 'Schedules',
@@ -47,6 +47,6 @@ export const scenarioGroups: readonly Section[] = [
   },
 ];
 
-function membersOf(wanted: ScenarioGroup): Section['scenarios'] {
+function scenariosInGroup(wanted: ScenarioGroup): Section['scenarios'] {
   return registry.flatMap(({ scenario: { name, description = '' }, group }) => (group === wanted ? { name, description } : []));
 }

@@ -178,7 +178,7 @@ export function unmetByRandomFault(name: string, support: FaultSupport): UnmetNe
   if (unmet === undefined) return undefined;
   const equivalent = [...support.randomFaults].find(([, other]) => {
     const found = sampleOf(other, support);
-    return found.kind === spec.kind && shapeOf(found) === shapeOf(spec) && unmetNeed(found, support) === undefined;
+    return found.kind === spec.kind && partitionShape(found) === partitionShape(spec) && unmetNeed(found, support) === undefined;
   });
   return {
     ...unmet,
@@ -193,7 +193,7 @@ function sampleOf(randomFault: RandomFault, { leader }: FaultSupport): FaultSpec
   return randomFault.draw(1, 'sample', ['n1', 'n2', 'n3'], leader);
 }
 
-function shapeOf(spec: FaultSpec): string | undefined {
+function partitionShape(spec: FaultSpec): string | undefined {
   return spec.kind === 'partition' ? spec.shape : undefined;
 }
 

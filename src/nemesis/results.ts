@@ -14,7 +14,7 @@ import { kindsWithGoals } from './allowed-faults.ts';
 import { longerOutageGoals } from './profiles/depths.ts';
 import type { RunView } from './run-view.ts';
 import type { ScenarioRunner } from './runner.ts';
-import { describeMiss, rankOf, type ScenarioCase, type Standing } from './scenario-case.ts';
+import { describeMiss, rankStanding, type ScenarioCase, type Standing } from './scenario-case.ts';
 import { groupGoals, unselectedResults, whyNoFailover } from './selection.ts';
 import { leftOutSilentGoals } from './silent-goal.ts';
 
@@ -33,7 +33,7 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const standings = runner.cases.flatMap((each) => finalStandings(each, run).map((standing) => ({ ...standing, of: each })));
   const remarks = [...runner.remarks, ...scheduleRemarks(runner)];
   if (aims?.only !== undefined) {
-    const bestFirst = standings.toSorted((a, b) => rankOf(b) - rankOf(a));
+    const bestFirst = standings.toSorted((a, b) => rankStanding(b) - rankStanding(a));
     const own = bestFirst.filter(({ result }) => result.scenario === aims.only?.name);
     return { goals: goalsOfOne(aims.only, own), results: bestFirst.map(({ result }) => result), remarks };
   }

@@ -43,7 +43,7 @@ export interface ServiceLink extends LinkTraffic {
 }
 
 /** The nodes of a system without services are one service without a name. */
-export function nameOf({ name }: ServicePlan): string {
+export function serviceLabel({ name }: ServicePlan): string {
   return name === '' ? 'the cluster' : name;
 }
 

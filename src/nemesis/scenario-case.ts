@@ -130,7 +130,8 @@ export class ScenarioCase {
       const name = nameOfPlace(place);
       const rival = byName.get(name);
       const standing = this.#standingAt(name, place);
-      if (rival === undefined || rankOf(standing) > rankOf(rival)) byName.set(name, { ...standing, kind: rival?.kind ?? standing.kind });
+      if (rival === undefined || rankStanding(standing) > rankStanding(rival))
+        byName.set(name, { ...standing, kind: rival?.kind ?? standing.kind });
     }
     for (const name of this.attempts.flatMap((attempt) => attempt.places)) {
       if (!byName.has(name)) byName.set(name, this.#standingAt(name, undefined));
@@ -347,6 +348,6 @@ export function describeMiss({ scenario, place, state, detail }: ScenarioResult)
 const ranks: Readonly<Record<ScenarioState, number>> = { 'not-selected': 0, unavailable: 0, 'no-time': 1, 'not-triggered': 2, tested: 4 };
 
 /** Of several ways to one goal, that with evidence counts, or else one that the run may try. */
-export function rankOf({ result, attemptsMax }: Standing): number {
+export function rankStanding({ result, attemptsMax }: Standing): number {
   return Math.max(ranks[result.state], attemptsMax > 0 ? 3 : 0);
 }

@@ -34,7 +34,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { allowedFaults, allowedNames, declaredGoals, drawAt, hasFixedNodes, roleIn } from './allowed-faults.ts';
-import { dials, nameOf, type RunView } from './run-view.ts';
+import { dials, type RunView, serviceLabel } from './run-view.ts';
 import { isTask } from './schedules/maintenance.ts';
 
 export function createScenarioView(run: RunView): FullScenarioView {
@@ -105,9 +105,9 @@ export function createScenarioView(run: RunView): FullScenarioView {
 
 /** `name`: as a scenario sees it. Throws for any other. */
 export function serviceNamed(name: string, run: RunView): ServicePlan {
-  const service = run.services().find((each) => nameOf(each) === name);
+  const service = run.services().find((each) => serviceLabel(each) === name);
   if (service !== undefined) return service;
-  throw new TypeError(`expected one of \`view.services\` (${run.services().map(nameOf).join(', ')}), got one with the name ${name}`);
+  throw new TypeError(`expected one of \`view.services\` (${run.services().map(serviceLabel).join(', ')}), got one with the name ${name}`);
 }
 
 /** The nodes without each of which the system promises to serve. */
@@ -122,7 +122,7 @@ export function spareNodes({ system: { nodes, config } }: Plan, system: Resolved
 function serviceView(service: ServicePlan, run: RunView): ServiceView {
   return {
     ...service,
-    name: nameOf(service),
+    name: serviceLabel(service),
     id: service.name || 'cluster',
     nodes: [...service.nodes],
     failoverMs: longestFailoverMs(service, run),

@@ -5,7 +5,7 @@
 import type { FileWatches } from '../cluster/index.ts';
 import { drawUnit, type FaultStep, type Ms, type NodeId, type OperationClass, type Plan } from '../core/index.ts';
 import { referredSteps } from './targets.ts';
-import { type Cause, causeOf } from './trigger.ts';
+import { type Cause, heldOperationCause } from './trigger.ts';
 
 const WAIT_PROBABILITY = 0.5;
 const WAIT_MAX_MS: Ms = 1000;
@@ -37,7 +37,7 @@ export function createSeenOperations({ seed, faults, faultsDrawn }: Plan, files:
         if (chosen === undefined) return fire();
         const release = files.watch(nodes, { call: chosen.call, file: chosen.file }, 1, (held) => {
           unwatch = undefined;
-          fire(causeOf(held, release));
+          fire(heldOperationCause(held, release));
         });
         unwatch = release;
       });

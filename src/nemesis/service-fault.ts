@@ -99,7 +99,7 @@ export function createServiceFault(
         clock.timer(ASK_AGAIN_MS, () => beginOn(node, done, retries));
       else {
         nodeEffects.set(node, { state: 'missing', reason: error.message });
-        const isLate = codeOf(error) === tooLate || clock.now() - askedAtMs >= (answerMs ?? Number.POSITIVE_INFINITY);
+        const isLate = faultlineErrorCode(error) === tooLate || clock.now() - askedAtMs >= (answerMs ?? Number.POSITIVE_INFINITY);
         clock.timer(END_NOTICED_MS, () => {
           if (hasEnded() && !isByLeader(begin)) affected.delete(node);
           if (hasEnded()) return conclude({ state: 'merged' });
@@ -122,7 +122,7 @@ export function createServiceFault(
    * what it was asked for, and a fault that is aimed at it may make it fail; this is no problem if nothing has to be undone.
    */
   function hadNoEffect(error: Error): boolean {
-    const code = codeOf(error);
+    const code = faultlineErrorCode(error);
     if (isByLeader(begin)) return code !== mistaken;
     return code === refusedNow || (end === undefined && (code === tooLate || context.mayFail?.() === true));
   }
@@ -135,7 +135,7 @@ export function createServiceFault(
     };
     const ended = (error?: Error): void => {
       const lateBegin = overdue.get(node);
-      if (error !== undefined && !(isByLeader(end) && leftToChecks.has(codeOf(error)))) giveUp('could not be ended', error);
+      if (error !== undefined && !(isByLeader(end) && leftToChecks.has(faultlineErrorCode(error)))) giveUp('could not be ended', error);
       else if (lateBegin !== undefined) giveUp('may still begin after its end', lateBegin);
       done();
     };
@@ -225,15 +225,15 @@ const mistaken = 'change-failed';
 const leftToChecks: ReadonlySet<string | undefined> = new Set([leaderless, unchanged, refusedNow, tooLate]);
 
 export function hadNothingToChange(error: Error): boolean {
-  return codeOf(error) === unchanged;
+  return faultlineErrorCode(error) === unchanged;
 }
 
 /** Whether `change` of the module has thrown. */
 export function isMistake(error: Error): boolean {
-  return codeOf(error) === mistaken;
+  return faultlineErrorCode(error) === mistaken;
 }
 
-function codeOf(error: Error): string | undefined {
+function faultlineErrorCode(error: Error): string | undefined {
   return error instanceof FaultlineError ? error.code : undefined;
 }
 

@@ -49,7 +49,7 @@ export interface Cause {
   release(isEarly?: boolean): void;
 }
 
-export function causeOf(held: HeldOperation, release: () => void): Cause {
+export function heldOperationCause(held: HeldOperation, release: () => void): Cause {
   let wasEarly = false;
   return {
     effect: () => ({
@@ -132,7 +132,7 @@ export function createTriggers(cluster: Pick<Cluster, 'clock' | 'links' | 'disks
     if (pattern === undefined || nodes.length === 0 || files === undefined) return undefined;
     const release = files.watch(nodes, pattern, entry.left, (held) => {
       entry.unwatch = undefined;
-      entry.hit(held.node, causeOf(held, release));
+      entry.hit(held.node, heldOperationCause(held, release));
     });
     return release;
   }

@@ -282,7 +282,7 @@ export function decodeResponse(bytes: Buffer, acceptsText = false, wantsRaw = fa
   const head = parseHead(bytes);
   if (head === undefined || head === 'more' || head.kind !== 'response') return undefined;
   const raw = bytes.subarray(head.headBytes);
-  const whole = textOf(head.chunked ? joinChunks(raw) : raw, head);
+  const whole = decodeBody(head.chunked ? joinChunks(raw) : raw, head);
   if (whole === undefined) return undefined;
   const parsed = whole.length === 0 ? null : (wantsRaw ? parseJsonUnrounded : parseJson)(whole);
   const body = parsed === undefined && acceptsText ? whole : parsed;
@@ -293,7 +293,7 @@ export function decodeResponse(bytes: Buffer, acceptsText = false, wantsRaw = fa
 }
 
 /** The body without its compression and byte order mark, which would make JSON look like a text. Undefined if it cannot be decompressed. */
-function textOf(body: Buffer, { encoding }: Head): string | undefined {
+function decodeBody(body: Buffer, { encoding }: Head): string | undefined {
   // Some servers name a character set in this header, which clients ignore.
   const isCompressed = body.length > 0 && /\b(?:gzip|deflate|br|zstd|compress)\b/.test(encoding);
   const decompress = encoding === 'br' ? brotliDecompressSync : unzipSync;

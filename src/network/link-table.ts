@@ -386,7 +386,7 @@ class RuledLinks implements LinkTable {
 
   #state(link: Link): LinkState {
     const there = getOrInsert(this.#links, link.from, () => new Map());
-    return getOrInsert(there, link.to, () => ({ link, key: keyOf(link), faults: [], lastDueMs: 0, held: [], heldBytes: 0 }));
+    return getOrInsert(there, link.to, () => ({ link, key: directedLinkKey(link), faults: [], lastDueMs: 0, held: [], heldBytes: 0 }));
   }
 }
 
@@ -394,7 +394,7 @@ function cuts({ rules }: FaultOnLink): boolean {
   return rules.some(cutsLink);
 }
 
-function keyOf({ from, to }: Link): string {
+function directedLinkKey({ from, to }: Link): string {
   return `${from}>${to}`;
 }
 

@@ -7,7 +7,7 @@ import { describeSearch, describeSearchFurther, describeSearchTime, describeSeed
 /** The table for a terminal, followed by a summary of each search. */
 export function formatBugs(table: BugTable, options: TerminalOptions = {}): string {
   const colors = colorsOf(options);
-  const columns = columnsOf(table);
+  const columns = bugTableColumns(table);
   const rows = [
     ['bug', ...columns.map(({ title }) => title)],
     ...table.bugs.flatMap((bug) => cellsOf(bug, columns, table).map((cells, i) => [i === 0 ? bug.name : '', ...cells])),
@@ -25,7 +25,7 @@ export function formatBugs(table: BugTable, options: TerminalOptions = {}): stri
 
 /** The same as Markdown. The bugs of our systems are links to their description, for a page in the root of Faultline's repository. */
 export function renderBugsMarkdown(table: BugTable): string {
-  const columns = columnsOf(table);
+  const columns = bugTableColumns(table);
   const heading = ['bug', 'what is wrong', ...columns.map(({ title }) => title)];
   const systems = [...groupBy(table.bugs, ({ system }) => system)];
   const rowsOf = (bug: MeasuredBug): string[][] => {
@@ -55,7 +55,7 @@ interface Column {
 }
 
 /** The columns after the name of the bug. */
-function columnsOf(table: BugTable): Column[] {
+function bugTableColumns(table: BugTable): Column[] {
   const hasTrials = table.bugs.some(({ results }) => results.some(({ trials }) => trials > 1));
   return [
     ...(table.searches.length === 1 ? [] : [{ title: 'search', cell: (_: BugResult, search: BugSearch) => nameSearch(search) }]),

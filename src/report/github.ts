@@ -73,7 +73,7 @@ export function renderAnnotations(document: CampaignDocument): string {
     };
     return [...all.slice(0, room - 1), left];
   });
-  return `${[first, ...shown].map((each) => commandOf(each, locationOf(document))).join('\n')}\n`;
+  return `${[first, ...shown].map((each) => formatWorkflowCommand(each, formatAnnotationLocation(document))).join('\n')}\n`;
 }
 
 /** The run or the limit that `describeCampaign` describes already: it needs no annotation of its own. */
@@ -110,7 +110,7 @@ function ofLimit(result: GateResult): Annotation[] {
 }
 
 /** The position of the error, or else the suite's file: a violation has no line. */
-function locationOf({ summary, file }: CampaignDocument): string {
+function formatAnnotationLocation({ summary, file }: CampaignDocument): string {
   const match = /^(.*?)(?::(\d+))?(?::(\d+))?$/s.exec(summary.error?.at ?? file ?? '');
   const [, path = '', line, column] = match ?? [];
   const parts = [
@@ -121,7 +121,7 @@ function locationOf({ summary, file }: CampaignDocument): string {
   return parts.length === 0 ? '' : `${parts.join(',')},`;
 }
 
-function commandOf({ level, title, message, commands = [] }: Annotation, location: string): string {
+function formatWorkflowCommand({ level, title, message, commands = [] }: Annotation, location: string): string {
   const ending = commands.map((command) => `\n${command}`).join('');
   const text = brief(message, Math.max(MESSAGE_CHARS_MAX / 2, MESSAGE_CHARS_MAX - ending.length)) + ending;
   return `::${level} ${location}title=${escapeProperty(brief(title, TITLE_CHARS_MAX))}::${escapeData(brief(text, MESSAGE_CHARS_MAX))}`;

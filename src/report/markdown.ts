@@ -3,7 +3,6 @@ import type { Downtime, GateResult, GateState, RunSummary } from '../core/index.
 import {
   brief,
   type CampaignDocument,
-  commandsOf,
   countFaultStates,
   countRuns,
   describeCampaign,
@@ -22,6 +21,7 @@ import {
   nameLimit,
   nameRun,
   nameScenarioEntry,
+  nextStepCommands,
   type OverviewRow,
   outcomeTitle,
   overviewRows,
@@ -145,7 +145,7 @@ function downtimeCell(run: RunSummary, describe: (downtime: Downtime) => string)
 function details(run: RunSummary, repeat: string): string {
   const report = run.dir === undefined || run.noReport === true ? [] : [`# ${run.dir}/report.html`];
   const log = failedNodeLines(run);
-  const commands = commandsOf(run).flatMap(({ label, command }, i) => (i === 0 ? [command] : [`# ${label}`, command]));
+  const commands = nextStepCommands(run).flatMap(({ label, command }, i) => (i === 0 ? [command] : [`# ${label}`, command]));
   return [
     `#### ${signs[stateOfRun(run)]} ${escapeMarkdown(`${nameRun(run)}${repeat}`)}`,
     escapeMarkdown(brief(explainRun(run), EXPLANATION_CHARS_MAX)),

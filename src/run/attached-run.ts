@@ -1,7 +1,16 @@
 /** What a run or `doctor` does differently on a cluster that already runs: how it opens the cluster, and what its pass does not cover. */
 import { type AttachedCluster, openAttachedCluster } from '../cluster/attached/index.ts';
 import type { ServiceCredentials } from '../cluster/local/index.ts';
-import { type Attachment, commandsOf, type Goal, goal, linkRuleOf, type Plan, possibleFaults, type ResolvedSystem } from '../core/index.ts';
+import {
+  type Attachment,
+  attachmentCommands,
+  type Goal,
+  goal,
+  linkRuleOf,
+  type Plan,
+  possibleFaults,
+  type ResolvedSystem,
+} from '../core/index.ts';
 import { findSecrets, isSecretName, type Secrets } from '../secrets/index.ts';
 import { blindCheckersOf } from './plan/attached-system.ts';
 
@@ -30,7 +39,7 @@ export function attach(attachment: Attachment, { plan, secrets, credentials, ...
 
 /** No command is stored, but its output is. That may repeat a credential of the command itself, or of the environment. */
 function learnSecrets(attachment: Attachment, secrets: Secrets): void {
-  const commands = commandsOf(attachment);
+  const commands = attachmentCommands(attachment);
   for (const secret of commands.flatMap(findSecrets)) if (!secret.startsWith('$')) secrets.hide(secret);
   for (const [name, value = ''] of Object.entries(process.env)) {
     if (isSecretName(name)) secrets.learn({ [name]: value });

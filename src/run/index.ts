@@ -18,6 +18,7 @@ export { printWarning } from './phases/print-warning.ts';
 export { attachedSystems, notAttached } from './plan/attached-system.ts';
 export { localMajorityPhaseMs, withMajorityPhase } from './plan/draw-majority.ts';
 export {
+  buildPlan,
   defaultPhases,
   directedEntry,
   type Expansion,
@@ -28,10 +29,9 @@ export {
   nodeNames,
   type Overrides,
   overrideEntry,
-  planOf,
   resolvePlan,
+  resolveSystemAndWorkload,
   type SystemRef,
-  subjectsOf,
   systemOf,
 } from './plan/expand.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';
@@ -41,12 +41,12 @@ export {
   builtInSystems,
   checkerNames,
   checkersFor,
-  checkersOf,
   chooseCheckers,
+  customCheckers,
   defaultSystemName,
-  epochNameOf,
   type OpenedSystems,
   openSystems,
+  recordedEpochName,
   requireDeclarations,
   workloadNamed,
   workloadsFor,
@@ -55,7 +55,7 @@ export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
 export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
 export { withCurrentNextSteps } from './record/next-steps.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
-export { exportRun, scriptOf, stepsOf, toldStepsOf } from './record/write-report.ts';
+export { exportRun, extractClientScript, stepsOf, toldStepsOf } from './record/write-report.ts';
 export { busyJobsOf, type JobLimit, jobLimitOf, spawnHarness, whyRepeatAlone } from './shared-machine.ts';
 export { type SimulatedRun, type SimulatedRunOptions, simulateRun } from './simulated-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';

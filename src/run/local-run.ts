@@ -18,6 +18,7 @@ import {
   type Checker,
   type CheckerResult,
   type CpuUse,
+  composeVariableNames,
   defined,
   type Finding,
   type Goal,
@@ -36,7 +37,6 @@ import {
   serviceOf,
   servicesOf,
   toError,
-  variablesOf,
   type Workload,
   worldNamed,
 } from '../core/index.ts';
@@ -455,7 +455,7 @@ function tokensOf(credentials: ServiceCredentials): NodeEnvironment {
 }
 
 function variablesRemark({ system }: Plan): string[] {
-  const names = variablesOf(servicesOf(system));
+  const names = composeVariableNames(servicesOf(system));
   return names.length === 0 ? [] : [`the Compose file took ${names.join(', ')} from the environment`];
 }
 

@@ -37,14 +37,14 @@ import {
   builtInSystems,
   checkersFor,
   chooseCheckers,
-  epochNameOf,
+  recordedEpochName,
   recordedWorkload,
   tracedOf,
   transactionNames,
   workloadNamed,
 } from './plan/systems.ts';
 import { inOrderOfTime } from './record/merged-traces.ts';
-import { scenarioBaseOf } from './record/next-steps.ts';
+import { storedScenarioBase } from './record/next-steps.ts';
 import { RunRecord } from './record/run-record.ts';
 import { buildVerdict } from './record/verdict.ts';
 import { buildReport } from './record/write-report.ts';
@@ -141,7 +141,7 @@ function judgeRecord({ reader, plan, earlier, record, names, system, isKept }: R
     earlierFigures: earlier?.figures,
     statuses: record.statuses,
     reproduce: earlier?.reproduce ?? `npx faultline run ${quote(fromHere(join(reader.dir, 'plan.json')))}`,
-    scenarioBase: scenarioBaseOf(earlier?.nextSteps),
+    scenarioBase: storedScenarioBase(earlier?.nextSteps),
     remarks: [...(earlier?.note === undefined ? [] : [earlier.note]), ...reader.warnings, ...keptRemarks],
     ...(earlier === undefined ? { interrupted: notEnded } : { loadEnd: earlier.loadEnd }),
     // What happened does not change when the run is checked again.
@@ -240,7 +240,7 @@ export function watchRun(
     const checkers = openCheckers({ plan, model: workload.model, traced, checkers: early, found });
     return {
       checkers: early.map(({ name }) => name),
-      epochName: epochNameOf(plan),
+      epochName: recordedEpochName(plan),
       history: (event) => checkers.history(event),
       trace: (item) => checkers.trace(item),
     };
@@ -275,12 +275,12 @@ export function readBrokenOff(dir: string, plan: Plan, history: History): Broken
 function faultsSoFar(plan: Plan, history: History): FaultReport[] {
   const begins = eventsById(history, 'fault-begin');
   const ends = eventsById(history, 'fault-end');
-  const scheduled = plan.faults.map(({ id, kind }) => reportOf(id, kind, begins.get(id), ends.get(id)));
+  const scheduled = plan.faults.map(({ id, kind }) => rebuildFaultReport(id, kind, begins.get(id), ends.get(id)));
   const others = [...begins].filter(([id]) => !plan.faults.some((fault) => fault.id === id));
   return [
     ...scheduled,
     ...others.map(([id, begin]) => ({
-      ...reportOf(id, begin.value['kind'] as FaultKind, begin, ends.get(id)),
+      ...rebuildFaultReport(id, begin.value['kind'] as FaultKind, begin, ends.get(id)),
       ...(id.startsWith('core-') && { ofCore: true as const }),
     })),
   ];
@@ -298,7 +298,7 @@ function eventsById(history: History, name: 'fault-begin' | 'fault-end'): Map<st
   return events;
 }
 
-function reportOf(id: string, kind: FaultKind, begin: FaultEvent | undefined, end: FaultEvent | undefined): FaultReport {
+function rebuildFaultReport(id: string, kind: FaultKind, begin: FaultEvent | undefined, end: FaultEvent | undefined): FaultReport {
   const target = (begin?.value['target'] ?? []) as FaultReport['target'];
   const known = { id, kind, target, ...(begin === undefined ? {} : { beganAtMs: begin.atMs }) };
   if (end !== undefined) {

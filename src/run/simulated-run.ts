@@ -262,7 +262,7 @@ class Simulation {
   }
 
   #event(cluster: SimulatedCluster, event: HistoryEvent): void {
-    cluster.journal.record(cluster.nowUs(), 'history', '', event.index, textOf(event));
+    cluster.journal.record(cluster.nowUs(), 'history', '', event.index, serializeForDigest(event));
     this.#record.event(event);
     const { loadEnd, endsLoadOnViolation } = this.#options;
     if (event.index === loadEnd?.event) this.#phases?.endLoad(loadEnd);
@@ -288,7 +288,7 @@ class Simulation {
 }
 
 /** The full content of an event, for the digest. The text of an operation is shorter than its JSON. */
-function textOf(event: HistoryEvent): string {
+function serializeForDigest(event: HistoryEvent): string {
   if (!isClientEvent(event)) return JSON.stringify(withoutBrokenLinks(event));
   const { time, process, type, f, key, value, node, error, seen } = event;
   const more = seen === undefined ? '' : ` seen ${JSON.stringify(seen)}`;

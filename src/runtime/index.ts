@@ -23,6 +23,6 @@ export { nodeAccess, nodeArguments } from './env.ts';
 export { describeStamped, encodeFrame, FRAME_HEADER_BYTES, FrameDecoder, MAX_FRAME_BYTES, readStamped, stampMessage } from './frames.ts';
 export { groupEnv } from './group-env.ts';
 export { createHost, FATAL_EXIT_CODE } from './host.ts';
-export { type ClockRules, clocksOf, correctClockRules } from './logical-clocks.ts';
+export { type ClockRules, configuredClockRules, correctClockRules } from './logical-clocks.ts';
 export { type PlantedBug, withBug } from './planted-bug.ts';
 export { decodeRecords, encodeRecord, jsonRecords, type RecordCodec, WriteAheadLog } from './write-ahead-log.ts';

@@ -25,7 +25,7 @@ export const correctClockRules: ClockRules = {
 };
 
 /** The rules for a system whose settings have `clocks: true`. By default there are no logical clocks. */
-export function clocksOf({ clocks }: JsonObject): ClockRules | undefined {
+export function configuredClockRules({ clocks }: JsonObject): ClockRules | undefined {
   return clocks === true ? correctClockRules : undefined;
 }
 

@@ -22,7 +22,7 @@ export function drawKindAt(service: ServiceView, kind: string, view: FullScenari
 }
 
 /** The nodes that hold a replica, or all while none reports one. */
-export function replicasOf({ nodes }: ServiceView, view: FullScenarioView): readonly NodeId[] {
+export function replicaNodes({ nodes }: ServiceView, view: FullScenarioView): readonly NodeId[] {
   const replicas = nodes.filter((node) => view.replicas.hasReplica(node));
   return replicas.length > 0 ? replicas : nodes;
 }

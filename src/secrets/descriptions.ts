@@ -86,14 +86,14 @@ function scalarsOf(text: string): YamlScalar[] {
   visit(parseDocument(text), {
     Scalar(place, node, path) {
       const keys = path.flatMap((each) => (isPair(each) ? [String(each.key)] : [])).reverse();
-      scalars.push({ ...contentOf(node, text), keys, isSyntax: place === 'key' || keys[1] === 'capture' });
+      scalars.push({ ...scalarContentSpan(node, text), keys, isSyntax: place === 'key' || keys[1] === 'capture' });
     },
   });
   return scalars;
 }
 
 /** With its quotes, but without the first line of a block. */
-function contentOf({ range, type }: Scalar, text: string): Span {
+function scalarContentSpan({ range, type }: Scalar, text: string): Span {
   const [from = 0, to = 0] = range ?? [];
   const written = text.slice(from, to);
   const isBlock = type === 'BLOCK_LITERAL' || type === 'BLOCK_FOLDED';

@@ -33,7 +33,7 @@ const PART_CHARS_MIN = 8;
 
 /** The variable whose value occurs in `stored`, if there is one. */
 function variableIn(stored: unknown, environment: NodeEnvironment): string | undefined {
-  const texts = textsOf(stored);
+  const texts = collectStringValues(stored);
   const found = Object.entries(environment).find(([, value]) =>
     secretsOf(value).some((secret) => texts.some((text) => holds(text, secret))),
   );
@@ -47,7 +47,7 @@ function holds(text: string, secret: string): boolean {
   return false;
 }
 
-function textsOf(value: unknown): string[] {
+function collectStringValues(value: unknown): string[] {
   if (typeof value === 'string') return [value];
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsOf) : [];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(collectStringValues) : [];
 }

@@ -39,7 +39,7 @@ export function rateName(name: string): NameRating | undefined {
 }
 
 function rateWords(name: string): NameRating | undefined {
-  const words = ` ${wordsOf(name).join(' ')} `;
+  const words = ` ${splitNameWords(name).join(' ')} `;
   const letters = words.replaceAll(' ', '');
   if (endsInLongWord.test(letters) || endsInShortWord.test(words) || secretInCapitals.test(name)) return 'secret';
   if (hasLongWord.test(letters) || hasShortWord.test(words)) return 'mention';
@@ -59,7 +59,7 @@ export function isSecretField(name: string, value: string): boolean {
   return rating === 'secret' || (rating !== undefined && !/\s/.test(value) && looksGenerated(value));
 }
 
-function wordsOf(name: string): string[] {
+function splitNameWords(name: string): string[] {
   const words = name.replace(/%5[BD]/gi, ' ').match(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g) ?? [];
   return words.map((word) => word.toLowerCase());
 }
@@ -79,7 +79,7 @@ export function looksGenerated(value: string): boolean {
 }
 
 function isReadable(part: string): boolean {
-  return part.length <= READABLE_CHARS_MAX && readablePart.test(part) && part.length >= wordsOf(part).length * LETTERS_PER_WORD_MIN;
+  return part.length <= READABLE_CHARS_MAX && readablePart.test(part) && part.length >= splitNameWords(part).length * LETTERS_PER_WORD_MIN;
 }
 
 const identifier = /^[a-z]{0,16}(?:[A-Z][a-z]{0,14}|\d{1,2}[a-z]?){0,5}$/;
@@ -123,7 +123,7 @@ export function secretsInVariable(name: string, value: string, isPlain: (value: 
 const plainPart = /^(?:[A-Z]?[a-z]{0,14}|[A-Z]{1,14}|\d{1,5})$/;
 
 /** Whether the value consists of some of these names, addresses and folders, and otherwise only of words and ports: `rabbit@n1`. */
-export function isMadeOf(value: string, places: ReadonlySet<string>): boolean {
+export function consistsOfPlaces(value: string, places: ReadonlySet<string>): boolean {
   const escaped = [...places].sort((a, b) => b.length - a.length).map((place) => place.replace(/\W/g, '\\$&'));
   const rest =
     escaped.length === 0 ? value : value.replace(new RegExp(`(?<![A-Za-z\\d])(?:${escaped.join('|')})(?![A-Za-z\\d])`, 'g'), ' ');

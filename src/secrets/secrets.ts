@@ -5,7 +5,7 @@ import { isJsonObject, type Json, type LaunchCommand, type NodeLaunch, type Plan
 import { MASK, maskCredentials } from './credentials.ts';
 import { secretForms, secretsOf } from './encodings.ts';
 import type { NodeEnvironment } from './environment.ts';
-import { isCommonWord, isEverydayWord, isMadeOf, isSecretName, isSecretVariable, secretsInVariable } from './names.ts';
+import { consistsOfPlaces, isCommonWord, isEverydayWord, isSecretName, isSecretVariable, secretsInVariable } from './names.ts';
 import { type Masker, maskByShape, type Shape } from './shape.ts';
 import { historyShape, lineShape } from './stored-shapes.ts';
 
@@ -58,7 +58,7 @@ export class Secrets {
   constructor(environment: NodeEnvironment, { plan, words = [], publicNames = [] }: Declarations = {}) {
     this.historyShape = historyShape(plan?.workload.invariants);
     this.#publicNames = publicNames;
-    this.#declared = new Set([...words, ...wordsOf(plan)]);
+    this.#declared = new Set([...words, ...collectKeysAndStrings(plan)]);
     for (const [name, value] of Object.entries(environment)) this.#add(value, isSecretVariable(name));
   }
 
@@ -81,7 +81,7 @@ export class Secrets {
 
   /** Adds the secrets among variables that a module sets. */
   learn(environment: NodeEnvironment): void {
-    const isPlain = (value: string): boolean => this.#declared.has(value) || isMadeOf(value, this.#places);
+    const isPlain = (value: string): boolean => this.#declared.has(value) || consistsOfPlaces(value, this.#places);
     for (const [name, given] of Object.entries(environment)) {
       const value = String(given ?? '');
       if (!this.#publicNames.includes(name)) {
@@ -193,8 +193,8 @@ function withoutForms(text: string, forms: readonly string[]): string {
   return forms.reduce((masked, form) => masked.replaceAll(form, MASK), text);
 }
 
-function wordsOf(value: unknown): string[] {
+function collectKeysAndStrings(value: unknown): string[] {
   if (typeof value === 'string') return [value];
-  if (Array.isArray(value)) return value.flatMap(wordsOf);
-  return isJsonObject(value) ? Object.entries(value).flatMap(([key, item]) => [key, ...wordsOf(item)]) : [];
+  if (Array.isArray(value)) return value.flatMap(collectKeysAndStrings);
+  return isJsonObject(value) ? Object.entries(value).flatMap(([key, item]) => [key, ...collectKeysAndStrings(item)]) : [];
 }

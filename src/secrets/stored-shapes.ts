@@ -56,7 +56,7 @@ function measured(value: Json): Shape {
 }
 const measurements = new Named(measured, { kind: 'word', state: 'word', verdict: 'word', key: 'data', value: 'data' });
 
-function fieldOf(value: Json, name: string): Json | undefined {
+function optionalJsonField(value: Json, name: string): Json | undefined {
   return isJsonObject(value) ? value[name] : undefined;
 }
 
@@ -132,8 +132,8 @@ const phaseEvent: Shape = { ...nemesisEvent, value: new Named('word', { name: 'o
 
 export function historyShape(invariants: Plan['workload']['invariants'] = []): Shape {
   return (event) => {
-    const f = fieldOf(event, 'f');
-    if (fieldOf(event, 'process') === 'nemesis') return f === 'phase' ? phaseEvent : nemesisEvent;
+    const f = optionalJsonField(event, 'f');
+    if (optionalJsonField(event, 'process') === 'nemesis') return f === 'phase' ? phaseEvent : nemesisEvent;
     return invariants.some((invariant) => invariant.f === f) ? queryEvent : clientEvent;
   };
 }
@@ -184,7 +184,7 @@ const traceEvent = new Named(traced, { ...tracedRecord.fields, node: 'data', boo
 
 /** A line of JSON from a node. */
 export function lineShape(line: Json): Shape {
-  const isTraceEvent = typeof fieldOf(line, 'event') === 'string' && typeof fieldOf(line, 'seq') === 'number';
+  const isTraceEvent = typeof optionalJsonField(line, 'event') === 'string' && typeof optionalJsonField(line, 'seq') === 'number';
   return isTraceEvent ? traceEvent : 'data';
 }
 
@@ -285,10 +285,10 @@ const evidenceByType: Readonly<Record<EvidenceType, Shape>> = {
 const otherEvidence = new Named('data', { kind: 'word', logs: logs.logs, rows });
 
 function evidence(value: Json): Shape {
-  const type = fieldOf(value, 'type');
+  const type = optionalJsonField(value, 'type');
   if (typeof type === 'string' && Object.hasOwn(evidenceByType, type)) return evidenceByType[type as EvidenceType];
   // The first releases stored no type.
-  return fieldOf(value, 'statesComplete') === undefined ? otherEvidence : evidenceByType.linearizability;
+  return optionalJsonField(value, 'statesComplete') === undefined ? otherEvidence : evidenceByType.linearizability;
 }
 
 const advice: FieldsOf<Advice> = { cause: 'data', fix: 'data' };
@@ -352,7 +352,7 @@ const result: Shape = {
   rules: 'word',
   notEvaluated: new Named('data'),
   nextLevel: 'data',
-  data: (value) => (fieldOf(value, 'type') === 'lanes' ? lanes : measured),
+  data: (value) => (optionalJsonField(value, 'type') === 'lanes' ? lanes : measured),
 } satisfies Record<keyof CheckerResult, Shape>;
 
 const goal: FieldsOf<Goal> = {

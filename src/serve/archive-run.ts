@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
 import { createTarPacker, type TarPackController } from 'modern-tar';
 import { plural } from '../report/index.ts';
-import { filesOf, openInside } from './runs/run-files.ts';
+import { listRunFiles, openInside } from './runs/run-files.ts';
 import type { ListedRun } from './runs/run-index.ts';
 
 /** Files that are not in the archive. `running.json` names a process of this machine. */
@@ -24,7 +24,7 @@ export function archiveRun(root: string, run: Pick<ListedRun, 'dir' | 'name'>): 
 }
 
 async function addRun(tar: TarPackController, root: string, { dir, name }: Pick<ListedRun, 'dir' | 'name'>): Promise<void> {
-  const { files, omitted, linkedCount } = filesOf(dir);
+  const { files, omitted, linkedCount } = listRunFiles(dir);
   for (const { path } of files) {
     const opened = leftOut.includes(path) ? undefined : openInside(root, dir, path);
     if (opened !== undefined) await addFile(tar, `${name}/${path}`, opened.fd, opened.bytes).finally(() => closeSync(opened.fd));

@@ -21,14 +21,14 @@ export interface Comparison {
 }
 
 export function compareRuns(before: ListedRun, after: ListedRun): Comparison {
-  const verdicts = [verdictOf(before), verdictOf(after)] as const;
-  const plans = [planOf(before), planOf(after)] as const;
+  const verdicts = [readIntactVerdict(before), readIntactVerdict(after)] as const;
+  const plans = [readPlanJson(before), readPlanJson(after)] as const;
   const [a, b] = verdicts;
-  const operations = namesOf(
+  const operations = unionNames(
     a?.latency.map(({ f }) => f),
     b?.latency.map(({ f }) => f),
   );
-  const checkers = namesOf(
+  const checkers = unionNames(
     a?.checkers.map(({ name }) => name),
     b?.checkers.map(({ name }) => name),
   );
@@ -60,18 +60,18 @@ function sortFindings(before: readonly ShownFinding[], after: readonly ShownFind
   };
 }
 
-function verdictOf({ dir }: ListedRun): ShownVerdict | undefined {
+function readIntactVerdict({ dir }: ListedRun): ShownVerdict | undefined {
   const verdict = readVerdict(dir);
   return verdict === undefined || 'trouble' in verdict ? undefined : verdict;
 }
 
 /** Undefined if the plan cannot be read. */
-function planOf({ dir }: ListedRun): JsonObject | undefined {
+function readPlanJson({ dir }: ListedRun): JsonObject | undefined {
   const { value } = readJson(join(dir, runFiles.plan));
   return isJsonObject(value) ? (value satisfies Json) : undefined;
 }
 
-function namesOf(...lists: readonly (readonly string[] | undefined)[]): string[] {
+function unionNames(...lists: readonly (readonly string[] | undefined)[]): string[] {
   return [...new Set(lists.flatMap((list) => list ?? []))];
 }
 

@@ -8,14 +8,14 @@ import { isRunning, listCampaignPages, runFiles } from '../store/index.ts';
 import { archiveRun } from './archive-run.ts';
 import { compareRuns } from './compare-runs.ts';
 import { LIVE_VIEWS_MAX, type LiveHub } from './live/live-hub.ts';
-import { viewOf } from './live/live-view.ts';
+import { buildLiveView } from './live/live-view.ts';
 import { campaignsPage } from './page/campaigns.tsx';
 import { diffPage } from './page/diff.tsx';
 import { diffAddress, errorPage, renderPage, runAddress } from './page/layout.tsx';
 import { livePage, runPage } from './page/run.tsx';
 import { runsPage } from './page/runs.tsx';
 import { readCampaign, readVerdict } from './runs/read-run.ts';
-import { filesOf, openInside } from './runs/run-files.ts';
+import { listRunFiles, openInside } from './runs/run-files.ts';
 import type { ListedRun, RunIndex } from './runs/run-index.ts';
 import { parseQuery } from './runs/run-index.ts';
 
@@ -59,7 +59,7 @@ async function ofRun(site: Site, run: ListedRun, [what, ...rest]: readonly strin
       return answer.download(`${run.plan}-${run.name}.tar.gz`, archiveRun(site.root, run));
     case 'live':
       if (!isRunning(run.dir)) return answer.redirect(runAddress(run));
-      return answer.page(200, livePage(run, viewOf(await site.hub.look(run))));
+      return answer.page(200, livePage(run, buildLiveView(await site.hub.look(run))));
     case 'events':
       return events(site, run, answer);
     default:
@@ -72,7 +72,7 @@ function overview({ index }: Site, run: ListedRun, answer: Answer): void {
   const ofPlan = index.listing.runs.filter(({ plan }) => plan === run.plan);
   const previous = ofPlan[ofPlan.findIndex(({ dir }) => dir === run.dir) + 1];
   const shown = verdict === undefined || 'trouble' in verdict ? undefined : verdict;
-  answer.page(200, runPage(run, shown, filesOf(run.dir), previous));
+  answer.page(200, runPage(run, shown, listRunFiles(run.dir), previous));
 }
 
 function report({ root }: Site, run: ListedRun, answer: Answer): void {
@@ -105,7 +105,7 @@ function campaigns({ root, index }: Site, [suite, name, ...rest]: readonly strin
 
 /** Opens only files that are in the listing of the run's folder. */
 function file({ root }: Site, run: ListedRun, path: string, answer: Answer): void {
-  const listed = filesOf(run.dir).files.some((known) => known.path === path);
+  const listed = listRunFiles(run.dir).files.some((known) => known.path === path);
   const opened = listed ? openInside(root, run.dir, path) : undefined;
   if (opened === undefined) return notFound(answer);
   answer.file(opened.fd, opened.bytes, path, 'file');
@@ -178,7 +178,7 @@ interface CheckedRequest {
 export function guard({ method, url = '', headers, headersDistinct }: IncomingMessage, port: number): CheckedRequest | Refusal {
   if (method !== 'GET' && method !== 'HEAD')
     return { status: 405, why: 'Only GET and HEAD requests are allowed: this server is read-only.' };
-  const hosts = hostsOf(port);
+  const hosts = allowedHostHeaders(port);
   const [host, ...more] = headersDistinct['host'] ?? [];
   if (host === undefined || more.length > 0 || !hosts.includes(host.toLowerCase()))
     return { status: 421, why: `Expected the Host to be ${hosts.join(' or ')}: other names are not served.` };
@@ -206,7 +206,7 @@ export function isRefusal(request: CheckedRequest | Refusal): request is Refusal
 
 const badPath: Refusal = { status: 400, why: 'This path is invalid.' };
 
-function hostsOf(port: number): string[] {
+function allowedHostHeaders(port: number): string[] {
   const names = ['127.0.0.1', 'localhost', '[::1]'];
   const withPort = names.map((name) => `${name}:${port}`);
   // Browsers omit port 80, the default port of HTTP.

@@ -32,7 +32,7 @@ export interface ResultsServer {
 
 /** Serves a results folder to browsers on this machine until it is closed. It writes no files. */
 export async function serveResults({ root, port, watch, failed, bounds = serverBounds }: ServeOptions): Promise<ResultsServer> {
-  const folder = folderOf(root);
+  const folder = requireResultsFolder(root);
   const hub = new LiveHub({ root: folder, watch, isRunning });
   const site: Site = { root: folder, index: new RunIndex(folder), hub, assets: readAssets() };
   let ownPort = port;
@@ -105,7 +105,7 @@ function cannotListen(error: NodeJS.ErrnoException, port: number): Error {
   return new FaultlineError('cannot-listen', `Expected to listen on ${HOST}:${port}, got: ${error.message}`, { cause: error });
 }
 
-function folderOf(root: string): string {
+function requireResultsFolder(root: string): string {
   if (statSync(root, { throwIfNoEntry: false })?.isDirectory() === true) return realpathSync(root);
   throw badInput(
     'no-results',

@@ -90,7 +90,7 @@ function parseWhole({ method, path, headers = {}, body }: Request, clock: Leader
   if (path === '/command') return { kind: 'write', command: { kind: 'custom', value: body, by } };
   if (path === '/renew') {
     const holder = isJsonObject(body) ? body['holder'] : undefined;
-    return isKey(holder) ? { kind: 'write', command: { kind: 'renew', holder, clock: readingOf(clock), by } } : badHolder;
+    return isKey(holder) ? { kind: 'write', command: { kind: 'renew', holder, clock: readLeaderClock(clock), by } } : badHolder;
   }
   return isTransaction(body) ? { kind: 'write', command: { kind: 'txn', txn: body, by } } : badTransaction;
 }
@@ -110,10 +110,10 @@ function parseLock(
   if (!isKey(holder)) return badHolder;
   if (ttlMs !== null && !isLockTtl(ttlMs))
     return bad(400, 'bad-request', `"ttlMs" must be a whole number of milliseconds from 1 to ${MAX_LOCK_TTL_MS}`);
-  return { kind: 'write', command: { kind: 'acquire', key, holder, ttlMs, clock: readingOf(clock), by } };
+  return { kind: 'write', command: { kind: 'acquire', key, holder, ttlMs, clock: readLeaderClock(clock), by } };
 }
 
-function readingOf(clock: LeaderClock | undefined): ClockReading {
+function readLeaderClock(clock: LeaderClock | undefined): ClockReading {
   return clock === undefined ? { source: '', ms: 0 } : { source: `${clock.node}.${clock.boot}`, ms: Math.floor(clock.now()) };
 }
 

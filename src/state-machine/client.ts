@@ -89,7 +89,7 @@ export function keyValueRequest(operation: Operation, identity: Identity): Reque
       return { method: 'POST', path: `${path}/cas`, headers, body: { expected: expected ?? null, value: value ?? null } };
     }
     case 'txn':
-      return { method: 'POST', path: '/txn', headers, body: conditionalOf(accessesOf(operation.value)) };
+      return { method: 'POST', path: '/txn', headers, body: conditionalOf(accessesOrEmpty(operation.value)) };
     case 'acquire':
     case 'release': {
       const { f, value } = operation;
@@ -115,7 +115,7 @@ export function keyValueRequest(operation: Operation, identity: Identity): Reque
 /** A part of a `txn`, as Jepsen writes it: `['w', key, value]`, or `['r', key, null]`, or `['r', key, value]` if the key must have it. */
 type Access = readonly [kind: string, key: string, value: Json];
 
-function accessesOf(value: Json): readonly Access[] {
+function accessesOrEmpty(value: Json): readonly Access[] {
   return Array.isArray(value) ? (value as readonly Access[]) : [];
 }
 
@@ -127,7 +127,7 @@ function conditionalOf(accesses: readonly Access[]): JsonObject {
 }
 
 /** The accesses with the values that the reads returned. That a transaction succeeded proves the values that it required. */
-function answerOf(accesses: readonly Access[], answers: Json | undefined): Json | undefined {
+function fillReadValues(accesses: readonly Access[], answers: Json | undefined): Json | undefined {
   if (!Array.isArray(answers) || answers.length !== accesses.length) return undefined;
   return accesses.map(([kind, key, value], i) => [kind, key, value ?? (kind === 'r' ? (answers[i] as Json) : null)]);
 }
@@ -149,7 +149,7 @@ export function keyValueResult(operation: Operation, response: Response): Attemp
   const seen = operation.f === 'txn' ? refutationOf(body['seen']) : body['seen'];
   return {
     type: 'error',
-    error: errorOf(response.status, body['error']),
+    error: classifyHttpError(response.status, body['error']),
     ...(seen === undefined ? {} : { seen }),
     ...(typeof leader === 'string' ? { hint: leader } : {}),
   };
@@ -158,11 +158,11 @@ export function keyValueResult(operation: Operation, response: Response): Attemp
 /** Undefined if the value of the response does not fit the operation. */
 function seenIn(operation: Operation, value: Json | undefined): Json | undefined {
   const transaction = transactionOf(operation);
-  if (transaction === undefined) return operation.f === 'txn' ? answerOf(accessesOf(operation.value), value) : value;
+  if (transaction === undefined) return operation.f === 'txn' ? fillReadValues(accessesOrEmpty(operation.value), value) : value;
   return Array.isArray(value) && value.length === transaction.steps.length ? transaction.answer(value) : undefined;
 }
 
-function errorOf(status: number, code: unknown): OperationError {
+function classifyHttpError(status: number, code: unknown): OperationError {
   if (isOperationError(code)) return code;
   if (status === 413) return 'too-large';
   return status >= 400 && status < 500 ? 'bad-request' : 'internal';

@@ -44,10 +44,10 @@ export class JsonMap {
 
   /** The values as they are now, however long reading them takes. An item that changes after it was read may come twice. */
   snapshot(): Iterable<readonly [key: string, value: Json]> {
-    return valuesOf(this.#values.snapshot());
+    return unwrapStoredEntries(this.#values.snapshot());
   }
 }
 
-function* valuesOf(stored: Iterable<readonly [string, Stored]>): Generator<readonly [string, Json]> {
+function* unwrapStoredEntries(stored: Iterable<readonly [string, Stored]>): Generator<readonly [string, Json]> {
   for (const [key, { value }] of stored) yield [key, value];
 }

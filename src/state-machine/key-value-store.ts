@@ -172,15 +172,15 @@ function changeStructure(current: Json, f: unknown, value: Json): Change {
     case 'add':
       return typeof value === 'number' ? count(current, value) : addTo(current, value);
     case 'remove': {
-      const items = itemsOf(current);
+      const items = collectionItems(current);
       return items === undefined ? badRequest : changed(items.filter((item) => !sameJson(item, value)));
     }
     case 'enqueue': {
-      const items = itemsOf(current);
+      const items = collectionItems(current);
       return items === undefined || value === null ? badRequest : changed([...items, value]);
     }
     case 'dequeue': {
-      const items = itemsOf(current);
+      const items = collectionItems(current);
       if (items === undefined) return badRequest;
       const [first = null, ...others] = items;
       return { ...changed(others), answer: first };
@@ -202,13 +202,13 @@ function count(current: Json, value: number): Change {
 }
 
 function addTo(current: Json, value: Json): Change {
-  const items = itemsOf(current);
+  const items = collectionItems(current);
   if (items === undefined) return badRequest;
   return changed(items.some((item) => sameJson(item, value)) ? items : [...items, value]);
 }
 
 /** An empty set or queue is stored as null, like a key that was never written. */
-function itemsOf(current: Json): readonly Json[] | undefined {
+function collectionItems(current: Json): readonly Json[] | undefined {
   if (current === null) return [];
   return Array.isArray(current) ? current : undefined;
 }

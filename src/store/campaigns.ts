@@ -42,7 +42,7 @@ export interface StoredCampaign {
 
 /** Writes the record of a campaign to `<root>/<suite>/` and returns the file. Paths of run folders become relative to `root`. */
 export function writeCampaign(root: string, record: CampaignRecord): string {
-  const text = textOf(root, record);
+  const text = serializeCampaign(root, record);
   // Another process may take a name after it was found free.
   for (let attempt = 1; ; attempt += 1) {
     const file = campaignFile(root, record, attempt);
@@ -55,12 +55,12 @@ export function writeCampaign(root: string, record: CampaignRecord): string {
  * clock went back, because the newest campaign is the one that counts.
  */
 export function startBehind(root: string, suite: string, startedAt: Date): Date {
-  const newestMs = namesIn(join(resolve(root), suite)).reduce((latest, { name }) => Math.max(latest, startOf(name) ?? 0), 0);
+  const newestMs = namesIn(join(resolve(root), suite)).reduce((latest, { name }) => Math.max(latest, parseCampaignStartMs(name) ?? 0), 0);
   return newestMs < startedAt.getTime() ? startedAt : new Date(newestMs + 1);
 }
 
 /** The start time in the name of a campaign's file or page. */
-function startOf(name: string): number | undefined {
+function parseCampaignStartMs(name: string): number | undefined {
   if (!name.endsWith(ending) && !name.endsWith(pageEnding)) return undefined;
   const [time] = /^\d{8}T\d{6}\.\d{3}Z/.exec(name) ?? [];
   return time === undefined ? undefined : parseRunName(`${time}-0`)?.startedAt.getTime();
@@ -69,10 +69,10 @@ function startOf(name: string): number | undefined {
 /** Rewrites a campaign's file, even if the file or its folder was deleted meanwhile. */
 export function replaceCampaign(root: string, file: string, record: CampaignRecord): void {
   orUnwritable(dirname(file), () => mkdirSync(dirname(file), { recursive: true }));
-  orUnwritable(file, () => writeAtomically(file, textOf(root, record)));
+  orUnwritable(file, () => writeAtomically(file, serializeCampaign(root, record)));
 }
 
-function textOf(root: string, record: CampaignRecord): string {
+function serializeCampaign(root: string, record: CampaignRecord): string {
   const runs = record.summary.runs.map((run) => withDir(run, (dir) => relative(resolve(root), resolve(dir))));
   return `${JSON.stringify({ ...record, summary: { ...record.summary, runs } })}\n`;
 }

@@ -30,8 +30,8 @@ export function listRuns(root: string): RunListing[] {
 
 /** The folders that are named like runs, newest first. Opens no file and follows no link. */
 export function listRunFolders(root: string): RunFolder[] {
-  const folders = foldersOf(root).flatMap((plan) =>
-    foldersOf(join(root, plan)).flatMap((name) => {
+  const folders = listSubfolders(root).flatMap((plan) =>
+    listSubfolders(join(root, plan)).flatMap((name) => {
       const parts = parseRunName(name);
       return parts === undefined ? [] : [{ dir: resolve(root, plan, name), plan, name, ...parts }];
     }),
@@ -42,7 +42,7 @@ export function listRunFolders(root: string): RunFolder[] {
 }
 
 /** A folder that does not exist or is not readable has no runs for this user. */
-function foldersOf(folder: string): string[] {
+function listSubfolders(folder: string): string[] {
   const entries = orUndefined(() => readdirSync(resolve(folder), { withFileTypes: true })) ?? [];
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
 }

@@ -79,12 +79,14 @@ export function openRun(dir: string, parsePlan: PlanParser): RunReader {
     warnings,
     history: () => readHistoryFile(requireFile(join(folder, runFiles.history)), (warning) => void warnings.push(warning)),
     trace: () => readTraces(join(folder, runFiles.trace), plan.system.nodes),
-    traces: () => new Map(filesOf(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTrace(name, path)])),
-    traceTexts: () => new Map(filesOf(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTraceTexts(path)])),
+    traces: () =>
+      new Map(listFilesWithEnding(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTrace(name, path)])),
+    traceTexts: () =>
+      new Map(listFilesWithEnding(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTraceTexts(path)])),
     observations: () => readObservations(join(folder, runFiles.observations)),
     verdict: () => readVerdict(join(folder, runFiles.verdict)),
     calls: () => readCalls(join(folder, runFiles.calls)),
-    logs: () => filesOf(join(folder, runFiles.logs), '.log').map(({ name, path }) => ({ node: name, path })),
+    logs: () => listFilesWithEnding(join(folder, runFiles.logs), '.log').map(({ name, path }) => ({ node: name, path })),
     logTimes: () => readLogTimes(join(folder, runFiles.logTimes)),
     notes: () => readObjects(join(folder, runFiles.notes)),
     events: () => readEvents(join(folder, runFiles.events)),
@@ -105,7 +107,7 @@ function requireFile(path: string): string {
 }
 
 function* readTraces(folder: string, nodes: readonly NodeId[]): Generator<TraceItem> {
-  const files = new Map(filesOf(folder, '.jsonl').map(({ name, path }) => [name, path]));
+  const files = new Map(listFilesWithEnding(folder, '.jsonl').map(({ name, path }) => [name, path]));
   if (files.size === 0) return;
   const others = [...files.keys()].filter((name) => !nodes.includes(name));
   for (const node of [...nodes, ...others]) {
@@ -190,7 +192,7 @@ function* eventLines(path: string): Generator<string> {
   for (const { text, complete } of readLines(path)) if (complete) yield text;
 }
 
-function filesOf(folder: string, ending: string): { name: string; path: string }[] {
+function listFilesWithEnding(folder: string, ending: string): { name: string; path: string }[] {
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
   return readdirSync(folder)
     .filter((file) => file.endsWith(ending))

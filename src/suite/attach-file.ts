@@ -129,7 +129,7 @@ export function parseAttachFile(text: string, file: string): Attachment {
   const given = fileSchema.parse(document.value);
 
   const problems = commandProblems(given);
-  const nodes = nodesOf(given, problems);
+  const nodes = parseAttachedNodes(given, problems);
   const faults = Object.entries(given.faults ?? {}).map(([name, fault]) => [name, faultOf(name, fault, problems)]);
   refuse(problems);
   const { name, statusPort, exec, identity, pid, kill, start, logs, reset, moduleFaults = [] } = given;
@@ -174,10 +174,10 @@ function commandProblems(given: AttachFile): Problem[] {
   return problems;
 }
 
-function nodesOf({ nodes, endpoint }: AttachFile, problems: Problem[]): Attachment['nodes'] {
+function parseAttachedNodes({ nodes, endpoint }: AttachFile, problems: Problem[]): Attachment['nodes'] {
   if (endpoint !== undefined) {
     if (nodes !== undefined) problems.push(badValue(['endpoint'], 'expected either `nodes` or `endpoint`, got both'));
-    return { [ENDPOINT_NODE]: addressOf(endpoint, ['endpoint'], problems) };
+    return { [ENDPOINT_NODE]: parseNodeAddress(endpoint, ['endpoint'], problems) };
   }
   const entries = Object.entries(nodes ?? {});
   if (nodes === undefined) problems.push({ code: 'missing-key', path: [], message: 'expected `nodes` or `endpoint`, got neither' });
@@ -194,10 +194,10 @@ function nodesOf({ nodes, endpoint }: AttachFile, problems: Problem[]): Attachme
     else if (reservedNames.includes(node) || isClient(node))
       problems.push(badKey(path, `expected another name, since faults use "${node}" as a target`));
   }
-  return Object.fromEntries(entries.map(([node, text]) => [node, addressOf(text, ['nodes', node], problems)]));
+  return Object.fromEntries(entries.map(([node, text]) => [node, parseNodeAddress(text, ['nodes', node], problems)]));
 }
 
-function addressOf(text: string, path: Path, problems: Problem[]): Address {
+function parseNodeAddress(text: string, path: Path, problems: Problem[]): Address {
   const [, bracketed, plain = '', digits] = /^(?:\[([\da-fA-F:.]+)\]|([^:]+)):(\d{1,5})$/.exec(text.trim()) ?? [];
   const port = Number(digits);
   const isHost = bracketed === undefined ? hostPattern.test(plain) : isIP(bracketed) === 6;

@@ -63,12 +63,12 @@ function targetProblems(step: FaultStep, ids: readonly string[], nodes: readonly
   const stepRoles = [...targetRoles, ...('event' in step.when ? [triggerRole] : []), ...ownRoles];
   const named =
     'from' in step
-      ? [...namesOf(step.from, ['from']), ...namesOf(step.to, ['to'])].map((name) => checkName(name, [...stepRoles, ...linkEnds]))
-      : namesOf(step.target, ['target']).map((name) => checkName(name, stepRoles));
+      ? [...namedTargets(step.from, ['from']), ...namedTargets(step.to, ['to'])].map((name) => checkName(name, [...stepRoles, ...linkEnds]))
+      : namedTargets(step.target, ['target']).map((name) => checkName(name, stepRoles));
   const matched = [
-    ...valuesOf('event' in step.when ? step.when.match : undefined, ['when', 'match']),
-    ...valuesOf(step.until !== undefined && 'event' in step.until ? step.until.match : undefined, ['until', 'match']),
-    ...valuesOf('match' in step ? step.match?.fields : undefined, ['match', 'fields']),
+    ...namedFieldValues('event' in step.when ? step.when.match : undefined, ['when', 'match']),
+    ...namedFieldValues(step.until !== undefined && 'event' in step.until ? step.until.match : undefined, ['until', 'match']),
+    ...namedFieldValues('match' in step ? step.match?.fields : undefined, ['match', 'fields']),
   ].map(({ name, path }) => (isReference(name) ? checkReference(name, path) : []));
   const watched = (['when', 'until'] as const).map((field) => watchedNodeProblems(step[field], field, nodes));
   return [...named, ...matched, ...watched].flat();
@@ -106,12 +106,12 @@ interface Named {
   readonly path: Path;
 }
 
-function namesOf(target: Target | undefined, path: Path): Named[] {
+function namedTargets(target: Target | undefined, path: Path): Named[] {
   if (target === undefined) return [];
   return typeof target === 'string' ? [{ name: target, path }] : target.map((name, i) => ({ name, path: [...path, i] }));
 }
 
-function valuesOf(fields: JsonObject | undefined, path: Path): Named[] {
+function namedFieldValues(fields: JsonObject | undefined, path: Path): Named[] {
   return Object.entries(fields ?? {}).flatMap(([key, value]) => (typeof value === 'string' ? [{ name: value, path: [...path, key] }] : []));
 }
 

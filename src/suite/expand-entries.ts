@@ -126,13 +126,13 @@ function multiply({ matrix, ...base }: Merged, problems: Problem[]): ExpandedEnt
 }
 
 function vary(each: ExpandedEntry, key: keyof FileKnobs, values: readonly unknown[], base: ExpandedEntry): ExpandedEntry[] {
-  const labels = values.map((value, i) => labelOf(key, value, i));
+  const labels = values.map((value, i) => matrixValueLabel(key, value, i));
   return values.map((value, i) => {
     const label = labels.indexOf(labels[i] ?? '') === labels.lastIndexOf(labels[i] ?? '') ? labels[i] : `${labels[i]}-${i + 1}`;
     return {
       ...each,
       name: `${each.name}-${label}`,
-      place: { of: base.name, values: [...(each.place?.values ?? []), { key, value: shownOf(value, i) }] },
+      place: { of: base.name, values: [...(each.place?.values ?? []), { key, value: matrixGridText(value, i) }] },
       entry: { ...each.entry, [key]: value },
       pathOf: (other) => (other === key ? [...base.pathOf('matrix'), key, i] : each.pathOf(other)),
     };
@@ -147,9 +147,9 @@ const LABEL_CHARS_MAX = 40;
  * `kv` for the name of a workload, `nodes-3` and `timeLimit-10s` for other values, `nemesis-kill-pause` for faults, otherwise the position
  * in the list.
  */
-function labelOf(key: string, value: unknown, index: number): string {
+function matrixValueLabel(key: string, value: unknown, index: number): string {
   // A module is labelled by its file name: `./faultline/mine.mjs` becomes `mine`.
-  const text = textOf(key === 'system' && typeof value === 'string' && isModulePath(value) ? parse(value).name : value)
+  const text = stringifyMatrixValue(key === 'system' && typeof value === 'string' && isModulePath(value) ? parse(value).name : value)
     ?.replace(/[^A-Za-z0-9._-]+/g, '-')
     .replace(/^-|-$/g, '');
   if (text === undefined || text === '' || text.length > LABEL_CHARS_MAX) return `${key}-${index + 1}`;
@@ -157,13 +157,13 @@ function labelOf(key: string, value: unknown, index: number): string {
 }
 
 /** The value as the grid of the matrix shows it, next to its key. */
-function shownOf(value: unknown, index: number): string {
-  return brief(textOf(value) ?? `value ${index + 1}`, LABEL_CHARS_MAX);
+function matrixGridText(value: unknown, index: number): string {
+  return brief(stringifyMatrixValue(value) ?? `value ${index + 1}`, LABEL_CHARS_MAX);
 }
 
-function textOf(value: unknown): string | undefined {
+function stringifyMatrixValue(value: unknown): string | undefined {
   if (typeof value === 'string' || typeof value === 'number') return String(value);
   if (Array.isArray(value)) return value.every((item) => typeof item === 'string') ? value.join('-') : undefined;
   if (!isJsonObject(value)) return undefined;
-  return textOf(value['name'] ?? value['faults']);
+  return stringifyMatrixValue(value['name'] ?? value['faults']);
 }

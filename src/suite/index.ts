@@ -15,7 +15,7 @@ export { parseFault, parsePlan, planFaultError } from './parse-plan.ts';
 export { findPlanFiles, namesPlans } from './plan-files.ts';
 export { localPlan, portablePlan, workingFolderMark } from './portable-plan.ts';
 export {
-  errorOf,
+  combineProblems,
   type FaultProblem,
   type Path,
   type PlacedProblem,

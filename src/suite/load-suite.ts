@@ -7,7 +7,7 @@ import { nestingProblem, readInputFile } from './input-file.ts';
 import { problemsOf } from './issues.ts';
 import { knownProblemsOfSuite } from './known-findings.ts';
 import {
-  errorOf,
+  combineProblems,
   type FaultProblem,
   type PlacedProblem,
   type Problem,
@@ -88,7 +88,7 @@ export function suiteFaultError(
     const within = step === undefined ? ['faults', fault] : ['schedule', fault, ...filePathOf(step, path)];
     return [{ ...problem, path: [...expanded.pathOf('nemesis'), ...within] }];
   });
-  return errorOf(placeProblems(problems, 'suite', document.placeOf));
+  return combineProblems(placeProblems(problems, 'suite', document.placeOf));
 }
 
 function readSuite(file: string): string {
@@ -120,5 +120,5 @@ function validate(document: SourceDocument, file: string, { systemFaults }: Know
   const parsed = suiteSchema(systemFaults).safeParse(document.value);
   if (parsed.success) return parsed.data;
   const problems = problemsOf(parsed.error.issues, document.value, suiteJsonSchema(systemFaults));
-  throw errorOf(placeProblems(problems, 'suite', document.placeOf)) ?? badInput('suite-invalid', 'Expected a suite.', { file });
+  throw combineProblems(placeProblems(problems, 'suite', document.placeOf)) ?? badInput('suite-invalid', 'Expected a suite.', { file });
 }

@@ -38,7 +38,7 @@ import { problemsOf } from './issues.ts';
 import { planShape } from './number-keys.ts';
 import {
   badValue,
-  errorOf,
+  combineProblems,
   type FaultProblem,
   type Path,
   type Problem,
@@ -66,7 +66,7 @@ const PLACED_CHARS_MAX = 1024 * 1024;
 export function parsePlan(text: string, file: string, known?: KnownNames): Plan {
   const value = parseJson(text, file);
   const nesting = nestingProblem(value, PLAN_DEPTH_MAX);
-  if (nesting !== undefined) throw errorOf(placeProblems([nesting], 'plan', () => ({ file })));
+  if (nesting !== undefined) throw combineProblems(placeProblems([nesting], 'plan', () => ({ file })));
   const parsed = hasUnknownFormat(value) ? undefined : withFaultsOfSystem(planSchema.safeParse(withoutFaultsOfSystem(value)), value);
   const problems =
     parsed === undefined
@@ -75,7 +75,7 @@ export function parsePlan(text: string, file: string, known?: KnownNames): Plan 
         ? [...checkPlan(parsed.data), ...(known === undefined ? [] : checkPlanNames(parsed.data, known))]
         : problemsOf(parsed.error.issues, value, planJsonSchema());
   // Positions are needed only for errors, so the text is parsed again only then.
-  const error = problems.length === 0 ? undefined : errorOf(placeProblems(problems, 'plan', placesIn(text, file)));
+  const error = problems.length === 0 ? undefined : combineProblems(placeProblems(problems, 'plan', placesIn(text, file)));
   if (error !== undefined) throw error;
   if (parsed?.success !== true) throw badInput('plan-invalid', 'Expected a plan.', { file });
   return parsed.data;
@@ -117,7 +117,7 @@ function isOfSystem(step: unknown): step is JsonObject & { readonly kind: string
 /** The mistakes in faults of a plan that was parsed, as one error at the first place. */
 export function planFaultError(text: string, file: string, found: readonly FaultProblem[]): FaultlineError | undefined {
   const problems = found.map(({ fault, path, ...problem }) => ({ ...problem, path: ['faults', fault, ...path] }));
-  return problems.length === 0 ? undefined : errorOf(placeProblems(problems, 'plan', placesIn(text, file)));
+  return problems.length === 0 ? undefined : combineProblems(placeProblems(problems, 'plan', placesIn(text, file)));
 }
 
 function placesIn(text: string, file: string): SourceDocument['placeOf'] {

@@ -41,7 +41,7 @@ export interface PlacedProblem {
 }
 
 /** The first problem of the file as an error; its message also lists the others. */
-export function errorOf(problems: readonly PlacedProblem[]): FaultlineError | undefined {
+export function combineProblems(problems: readonly PlacedProblem[]): FaultlineError | undefined {
   const ordered = inOrder(problems);
   const [first, ...others] = ordered;
   if (first === undefined) return undefined;
@@ -50,9 +50,9 @@ export function errorOf(problems: readonly PlacedProblem[]): FaultlineError | un
   return badInput(first.code, `${first.message}${listed.join('')}${rest}`, first.place);
 }
 
-/** Throws `errorOf` these problems, if there are any. */
+/** Throws `combineProblems` these problems, if there are any. */
 export function throwProblems(problems: readonly PlacedProblem[]): void {
-  const error = errorOf(problems);
+  const error = combineProblems(problems);
   if (error !== undefined) throw error;
 }
 
@@ -140,9 +140,9 @@ export function readDocument(text: string, file: string, dialect: YamlDialect = 
   return {
     value: 'value' in plain ? plain.value : undefined,
     problems,
-    placeOf: (path, at) => place(offsetOf(document, path, at)),
+    placeOf: (path, at) => place(findSourceOffset(document, path, at)),
     tagOf(path) {
-      const node = path.reduce<unknown>((map, key) => pairOf(document, map, key)?.value, document.contents);
+      const node = path.reduce<unknown>((map, key) => findYamlPair(document, map, key)?.value, document.contents);
       return isNode(node) ? node.tag : undefined;
     },
   };
@@ -186,14 +186,14 @@ function toPlain(document: Document, options: ToJSOptions): { value: unknown } |
   }
 }
 
-function offsetOf(document: Document, path: Path, at: 'key' | undefined): number {
+function findSourceOffset(document: Document, path: Path, at: 'key' | undefined): number {
   const { isAlias, isMap, isNode, isSeq } = loadYaml();
   let node = document.contents as Node | null;
   let offset = node?.range?.[0] ?? 0;
   for (const [i, step] of path.entries()) {
     if (node !== null && isAlias(node)) node = node.resolve(document) ?? null;
     const found = isMap(node)
-      ? pairOf(document, node, step)
+      ? findYamlPair(document, node, step)
       : isSeq(node)
         ? { key: undefined, value: node.items[Number(step)] }
         : undefined;
@@ -207,13 +207,13 @@ function offsetOf(document: Document, path: Path, at: 'key' | undefined): number
 }
 
 /** The pair of this key in a map, or else in the first map merged into it with `<<` that has the key. `seen` ends circular merges. */
-function pairOf(document: Document, source: unknown, name: string | number, seen = new Set<unknown>()): Pair | undefined {
+function findYamlPair(document: Document, source: unknown, name: string | number, seen = new Set<unknown>()): Pair | undefined {
   const { isAlias, isMap, isScalar, isSeq } = loadYaml();
   const node = isAlias(source) ? source.resolve(document) : source;
   if (seen.has(node)) return undefined;
   seen.add(node);
-  if (isSeq(node)) return node.items.map((item) => pairOf(document, item, name, seen)).find((pair) => pair !== undefined);
+  if (isSeq(node)) return node.items.map((item) => findYamlPair(document, item, name, seen)).find((pair) => pair !== undefined);
   if (!isMap(node)) return undefined;
   const own = (wanted: string): Pair | undefined => node.items.find(({ key }) => isScalar(key) && String(key.value) === wanted);
-  return own(String(name)) ?? pairOf(document, own('<<')?.value, name, seen);
+  return own(String(name)) ?? findYamlPair(document, own('<<')?.value, name, seen);
 }

@@ -237,7 +237,7 @@ export function keysAt(root: unknown, path: Path, value: unknown): string[] {
 
 function alternatives(schema: unknown, root: unknown, value: unknown): JsonObject[] {
   if (!isJsonObject(schema)) return [];
-  if (typeof schema['$ref'] === 'string') return alternatives(definitionOf(schema['$ref'], root), root, value);
+  if (typeof schema['$ref'] === 'string') return alternatives(resolveSchemaReference(schema['$ref'], root), root, value);
   const parts = schema['anyOf'] ?? schema['oneOf'] ?? schema['allOf'];
   if (!Array.isArray(parts)) return [schema];
   const all = parts.flatMap((each) => alternatives(each, root, value));
@@ -248,7 +248,7 @@ function alternatives(schema: unknown, root: unknown, value: unknown): JsonObjec
   return ofKind.length > 0 ? ofKind : all;
 }
 
-function definitionOf(reference: string, root: unknown): unknown {
+function resolveSchemaReference(reference: string, root: unknown): unknown {
   const definitions = isJsonObject(root) ? root['definitions'] : undefined;
   return isJsonObject(definitions) ? definitions[reference.slice('#/definitions/'.length)] : undefined;
 }

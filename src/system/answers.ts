@@ -24,11 +24,11 @@ import {
   aJsonValue,
   aString,
   checked,
+  enumSchema,
   expectThat,
   isPort,
   isRequest,
-  listOf,
-  oneOf,
+  listSchema,
   type Schema,
   shape,
   that,
@@ -42,15 +42,15 @@ export const timing: Schema = that('{ roundMs, failoverMs: [shortest, longest] }
   return [roundMs, shortest, longest, operationsPerRound].every((each) => Number.isFinite(each) && Number(each) > 0) && shortest <= longest;
 });
 
-export function groupsOf({ nodes }: ClusterView): Schema {
+export function nodeGroupsSchema({ nodes }: ClusterView): Schema {
   const isGroup = (group: unknown): boolean => Array.isArray(group) && group.every((node) => nodes.includes(node));
-  return listOf(`a list of groups, each a list of nodes (${nodes.join(', ')})`, isGroup);
+  return listSchema(`a list of groups, each a list of nodes (${nodes.join(', ')})`, isGroup);
 }
 
 export const queue: Schema = shape(
   'the promises of a queue',
   {},
-  { delivery: oneOf(deliveries), unansweredDequeue: oneOf(unansweredDequeues) },
+  { delivery: enumSchema(deliveries), unansweredDequeue: enumSchema(unansweredDequeues) },
 );
 
 const aNumber = z.number('a number');
@@ -105,8 +105,8 @@ const container = {
   image: aString,
   user: aString,
   data: z.array(absolutePath, 'a list of folders'),
-  mounts: z.array(z.object({ type: oneOf(['volume', 'bind', 'tmpfs', 'text']), target: absolutePath }), 'a list of mounts'),
-  pid1: oneOf(['program', 'init']),
+  mounts: z.array(z.object({ type: enumSchema(['volume', 'bind', 'tmpfs', 'text']), target: absolutePath }), 'a list of mounts'),
+  pid1: enumSchema(['program', 'init']),
 };
 
 export function withCompleteCommand(launch: (launch: NodeLaunch) => Partial<LaunchCommand>): ServiceNodes['launch'] {

@@ -25,7 +25,7 @@ import { withCheckedModel } from './guard-workload.ts';
 import type { Guard } from './module-failure.ts';
 import { sameStatus } from './same-status.ts';
 import * as is from './schemas.ts';
-import { aFunction, aName, aString, expectThat, listOf, names, type Schema, that, trueOrFalse } from './schemas.ts';
+import { aFunction, aName, aString, expectThat, listSchema, names, type Schema, that, trueOrFalse } from './schemas.ts';
 import { isJson, isPlainObject, isText, isThenable } from './values.ts';
 
 /** A field applies to the nodes of one service or to the whole run. With `both`, the run and each service have their own value. */
@@ -90,7 +90,7 @@ function hook<F extends Callable>(): Field<F> {
   return { schema: aFunction, guard: (act, guard, name) => ((...args) => guard.awaitOrThrow(name, () => act(...args))) as F };
 }
 
-function probeOf<T>(probe: string | T): T | Request {
+function normalizeProbe<T>(probe: string | T): T | Request {
   return typeof probe === 'string' ? { method: 'GET', path: probe } : probe;
 }
 
@@ -99,7 +99,7 @@ const restarts = ['no', 'always', 'on-failure'];
 const fileSystems = ['ext4', 'posix'];
 const flag = { schema: trueOrFalse };
 const nameList = { schema: names };
-const probe = { schema: is.probe, complete: probeOf, guard: answers.guardProbe };
+const probe = { schema: is.probe, complete: normalizeProbe, guard: answers.guardProbe };
 const jsonMap = (expected: string): Schema => that(expected, (value) => isPlainObject(value) && isJson(value));
 const isHostName = (name: unknown): boolean => isText(name) && /^\w[\w.-]{0,252}$/.test(name);
 const isDirectedPlan = (plan: unknown): boolean => isPlainObject(plan) && isText(plan['description']) && Array.isArray(plan['faults']);
@@ -147,7 +147,7 @@ export const fieldGroups: Table = {
       schema: that('the name of an image', (value) => isText(value) && value !== ''),
       ...yaml('text', 'The container image that it runs, as skopeo or Docker names it.'),
     },
-    aliases: { schema: listOf('a list of host names', isHostName) },
+    aliases: { schema: listSchema('a list of host names', isHostName) },
     hostname: { schema: that('a host name', isHostName) },
     address: {
       schema: that('an IPv4 address outside 127.0.0.0/8', (value) => isText(value) && isIPv4(value) && !/^(?:0|127)\./.test(value)),
@@ -253,11 +253,11 @@ export const fieldGroups: Table = {
     observe: returning(answers.observation, undefined),
     traceContains: nameList,
     readLog: returning(answers.logs, undefined),
-    roles: { schema: listOf('a list of names that each begin with a letter', is.isName) },
+    roles: { schema: listSchema('a list of names that each begin with a letter', is.isName) },
     epochName: { schema: that('a word like "term"', is.isName) },
-    sometimes: { schema: listOf('a list of names of 1 to 200 characters', isAssertionName) },
+    sometimes: { schema: listSchema('a list of names of 1 to 200 characters', isAssertionName) },
     logPatterns: {
-      schema: listOf('a list of regular expressions like /PANIC:/, none of which matches an empty line', isLinePattern),
+      schema: listSchema('a list of regular expressions like /PANIC:/, none of which matches an empty line', isLinePattern),
       ...yaml('patterns', "Regular expressions without slashes, like `['PANIC:']`. A line of its log that matches one is a violation."),
     },
     snapshotPattern: { schema: that('a regular expression like /applied snapshot/, which matches no empty line', isLinePattern) },
@@ -269,7 +269,7 @@ export const fieldGroups: Table = {
       default: () => undefined,
     },
     messageTypes: nameList,
-    describeFile: returning(z.optional(listOf('a list of JSON objects, or undefined', (record) => isJson(record))), undefined),
+    describeFile: returning(z.optional(listSchema('a list of JSON objects, or undefined', (record) => isJson(record))), undefined),
   },
   catalog: {
     workloads: {
@@ -289,7 +289,11 @@ export const fieldGroups: Table = {
       schema: is.byName('kinds of faults by name', is.fault),
       scope: 'both',
       complete: (faults: Record<string, ServiceFault>) =>
-        mapValues(faults, ({ begin, end, ...fault }) => ({ ...fault, begin: probeOf(begin), ...(end && { end: probeOf(end) }) })),
+        mapValues(faults, ({ begin, end, ...fault }) => ({
+          ...fault,
+          begin: normalizeProbe(begin),
+          ...(end && { end: normalizeProbe(end) }),
+        })),
       guard: (faults, guard) =>
         Object.fromEntries(Object.entries(faults).map(([kind, fault]) => [kind, answers.checkedFault(fault, kind, guard)])),
       isUsedForPlans: true,
@@ -313,7 +317,7 @@ export const fieldGroups: Table = {
     },
     variants: {
       schema: is.withUniqueNames(
-        listOf('a list of { name, description?, source?, foundBy? }', (variant) => is.isName(Object(variant).name)),
+        listSchema('a list of { name, description?, source?, foundBy? }', (variant) => is.isName(Object(variant).name)),
       ),
       default: [],
       complete: (variants: readonly { readonly name: string }[]) =>

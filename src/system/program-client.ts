@@ -27,7 +27,7 @@ const optionsSchema = shape(
 export function programClient(options: ProgramClientOptions): (context: ClientContext) => Client {
   const problems = problemsIn(optionsSchema, options);
   if (problems.length > 0) throw badInput('bad-system', problems.map((problem) => `programClient: ${problem}`).join('\n  '));
-  const [file = '', ...args] = wordsOf(options.command);
+  const [file = '', ...args] = splitClientCommand(options.command);
   const command = { file, args, env: options.env ?? {} };
   const create = (given: ClientContext): Client => {
     const context = completeContext(given);
@@ -43,7 +43,7 @@ function isCommand(command: unknown): boolean {
   return Array.isArray(command) && command.every(isText) && (command[0] ?? '') !== '';
 }
 
-function wordsOf(command: ProgramClientOptions['command']): readonly string[] {
+function splitClientCommand(command: ProgramClientOptions['command']): readonly string[] {
   return typeof command === 'string' ? command.trim().split(/\s+/) : command;
 }
 

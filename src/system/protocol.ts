@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { defined, isJsonObject, type Json, type JsonObject, packageUrl, parseJson, type System } from '../core/index.ts';
 import {
   type ClockRules,
-  clocksOf,
+  configuredClockRules,
   createHost,
   describeStamped,
   type Env,
@@ -85,7 +85,7 @@ export function fromProtocol(
       createHost({
         ...launch,
         codec,
-        clocks: clocks?.(variant) ?? clocksOf(config),
+        clocks: clocks?.(variant) ?? configuredClockRules(config),
         create: (env) => createNode({ create }, env, { config, ...defined({ variant }) }),
       }),
     describeFrame: (payload) => describeStamped(codec, payload),

@@ -35,12 +35,12 @@ export function resolveSystem(system: System, from?: string): ResolvedSystem {
 /** The fields that apply to the whole run. */
 export function resolveRun(fields: Partial<System>, from?: string): Omit<ResolvedSystem, 'services'> {
   const checked = from === undefined ? fields : guardFields(fields, new Guard(from), false);
-  return { ...groupOf(checked, 'identity'), catalog: groupOf(checked, 'catalog') };
+  return { ...pickFieldGroup(checked, 'identity'), catalog: pickFieldGroup(checked, 'catalog') };
 }
 
 /** The fields that apply to one service. */
 export function resolveService(fields: Partial<System>, layout: ServiceLayout, from?: string): ResolvedService {
-  return { ...groupsOf(from === undefined ? fields : guardFields(fields, new Guard(from), false)), layout };
+  return { ...groupSystemFields(from === undefined ? fields : guardFields(fields, new Guard(from), false)), layout };
 }
 
 /** `guardSystem` for a resolved system. */
@@ -48,7 +48,7 @@ export function guardResolved(system: ResolvedSystem, from: string, failed: Fail
   const guarded = <Fields extends Partial<System>>(flat: Fields): Fields => guardFields(flat, new Guard(from, failed, typeErrors), true);
   return {
     ...mapServices(system, ({ name, nodes, clients, probes, promises, observation }) =>
-      groupsOf(guarded({ name, ...nodes, ...clients, ...probes, ...promises, ...observation })),
+      groupSystemFields(guarded({ name, ...nodes, ...clients, ...probes, ...promises, ...observation })),
     ),
     catalog: guarded(system.catalog),
   };
@@ -81,31 +81,31 @@ export function withCheckedAnswers(system: System, from: string): System {
 
 function guardFields<Fields extends Partial<System>>(system: Fields, guard: Guard, isRun: boolean): Fields {
   const guarded = [...fields].flatMap(([name, field]) => {
-    const value = fieldOf(system, name);
+    const value = boundField(system, name);
     const isGuarded = value !== undefined && value !== majority && (isRun || field.isUsedForPlans === true);
     return isGuarded && field.guard !== undefined ? [[name, field.guard(value, guard, name, system)]] : [];
   });
   return { ...system, ...Object.fromEntries(guarded) };
 }
 
-function groupsOf(system: Partial<System>): Omit<ResolvedService, 'layout'> {
+function groupSystemFields(system: Partial<System>): Omit<ResolvedService, 'layout'> {
   return {
-    name: groupOf(system, 'identity').name,
-    nodes: groupOf(system, 'nodes'),
-    clients: groupOf(system, 'clients'),
-    probes: groupOf(system, 'probes'),
-    promises: groupOf(system, 'promises'),
-    observation: groupOf(system, 'observation'),
+    name: pickFieldGroup(system, 'identity').name,
+    nodes: pickFieldGroup(system, 'nodes'),
+    clients: pickFieldGroup(system, 'clients'),
+    probes: pickFieldGroup(system, 'probes'),
+    promises: pickFieldGroup(system, 'promises'),
+    observation: pickFieldGroup(system, 'observation'),
   };
 }
 
-function groupOf<Group extends keyof FieldGroups>(system: Partial<System>, group: Group): FieldGroups[Group] {
-  const entries = Object.keys(fieldGroups[group]).map((name) => [name, fieldOf(system, name)]);
+function pickFieldGroup<Group extends keyof FieldGroups>(system: Partial<System>, group: Group): FieldGroups[Group] {
+  const entries = Object.keys(fieldGroups[group]).map((name) => [name, boundField(system, name)]);
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
 /** A method keeps its `this`. `majority` stays itself, so that messages can name it. */
-function fieldOf(system: Partial<System>, name: string): unknown {
+function boundField(system: Partial<System>, name: string): unknown {
   const value: unknown = system[name as keyof System];
   return typeof value === 'function' && value !== majority ? value.bind(system) : value;
 }

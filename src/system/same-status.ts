@@ -9,12 +9,14 @@ type Converged = (bodies: ReadonlyMap<NodeId, Json>) => boolean;
  */
 export function sameStatus(...fields: readonly string[]): Converged {
   return (bodies) => {
-    const compared = [...bodies].map(([node, body]) => (fields.length === 0 ? body : fields.map((field) => fieldOf(field, node, body))));
+    const compared = [...bodies].map(([node, body]) =>
+      fields.length === 0 ? body : fields.map((field) => requireStatusField(field, node, body)),
+    );
     return compared.every((each) => isDeepStrictEqual(each, compared[0]));
   };
 }
 
-function fieldOf(field: string, node: NodeId, body: Json): Json {
+function requireStatusField(field: string, node: NodeId, body: Json): Json {
   const value = isJsonObject(body) ? body[field] : undefined;
   if (value === undefined) throw new Error(`expected the status of ${node} to have a field "${field}", got ${JSON.stringify(body)}`);
   return value;

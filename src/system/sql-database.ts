@@ -138,7 +138,7 @@ export function sqlDatabase<Connection>(options: SqlDatabaseOptions<Connection>)
       return true;
     },
     async status({ node, host, ports, signal, keyPrefix }) {
-      const rows = rowsOf(await ask({ host, port: ports.client }, node, withOwnTable(dialect, keyPrefix).readAll, signal));
+      const rows = parseQueryRows(await ask({ host, port: ports.client }, node, withOwnTable(dialect, keyPrefix).readAll, signal));
       return { rows: rows.length, data: createHash('sha256').update(JSON.stringify(rows)).digest('hex').slice(0, 16) };
     },
     converged: sameStatus('data'),
@@ -241,7 +241,7 @@ async function runStep([f, key, value]: TransactionStep, session: Session): Prom
 }
 
 async function readKey(key: string, { query, dialect }: Session): Promise<Json> {
-  const rows = rowsOf(await query(dialect.read, key));
+  const rows = parseQueryRows(await query(dialect.read, key));
   if (rows.length > 1) throw new Error(`expected at most one row for the key ${key}, got ${rows.length}`);
   const [[text] = []] = rows;
   if (text === undefined) return null;
@@ -249,7 +249,7 @@ async function readKey(key: string, { query, dialect }: Session): Promise<Json> 
 }
 
 /** The columns of each row as text. Anything else is refused: taken for no rows, it would look like lost data. */
-function rowsOf(result: unknown): string[][] {
+function parseQueryRows(result: unknown): string[][] {
   const isText = (column: unknown): boolean => typeof column === 'string' || column instanceof Uint8Array;
   const rows: unknown[][] | undefined = Array.isArray(result) ? result.map((row) => Object.values(Object(row))) : undefined;
   if (rows === undefined || !rows.every((columns) => columns.length > 0 && columns.every(isText)))

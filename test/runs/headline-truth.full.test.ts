@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type FaultStep, isClientEvent, type NodeId, type Plan } from '../../src/core/index.ts';
-import { describeFinding, outlineOf } from '../../src/findings/index.ts';
+import { describeFinding, outlineViolation } from '../../src/findings/index.ts';
 import { summarize } from '../../src/run/record/verdict.ts';
 import { runPlan, simulatedPlan } from '../../src/run/test-simulated.ts';
 
@@ -39,7 +39,7 @@ function headlineOf(plan: Plan): Headline {
   expect(summarize(verdict).headline).toMatch(
     new RegExp(`(^|: )${buggy} answered a read without asking (the leader|whether it still led)$`),
   );
-  const outline = outlineOf(verdict.results);
+  const outline = outlineViolation(verdict.results);
   const finding = (outline?.harm ?? outline?.first)?.finding;
   const operation = finding?.evidence?.['operation'] as { readonly complete: number } | undefined;
   const event = history[operation?.complete ?? -1];

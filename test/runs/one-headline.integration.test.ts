@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { replayRun } from '../../src/campaign/sim/index.ts';
 import type { FaultStep, Plan, RunSummary, RunVerdict, TraceEvent } from '../../src/core/index.ts';
-import { leadingFinding, outlineOf } from '../../src/findings/index.ts';
+import { leadingFinding, outlineViolation } from '../../src/findings/index.ts';
 import {
   type CampaignDocument,
   collectReport,
@@ -128,7 +128,7 @@ describe.each([
   });
 
   it('has the same numbered steps in the terminal as on the page', () => {
-    const { first, harm = first } = outlineOf(verdict.results) ?? expect.fail();
+    const { first, harm = first } = outlineViolation(verdict.results) ?? expect.fail();
     const sentences = storyOf(openPage(data), harm.finding)?.sentences ?? [];
     expect(sentences.length).toBeGreaterThan(2);
     const steps = sentences.map((sentence, i) => `    ${i + 1}. ${sentence}\n`).join('');

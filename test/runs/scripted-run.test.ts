@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Plan } from '../../src/core/index.ts';
-import { scriptOf } from '../../src/run/record/write-report.ts';
+import { extractClientScript } from '../../src/run/record/write-report.ts';
 import { clientEventsIn, phasesOf, runPlan, simulatedPlan } from '../../src/run/test-simulated.ts';
 
 describe('a run from a script', () => {
@@ -12,7 +12,7 @@ describe('a run from a script', () => {
     ],
   };
   const generated = runPlan(plan);
-  const script = scriptOf(generated.history, plan);
+  const script = extractClientScript(generated.history, plan);
   const scripted = { ...plan, load: { ...plan.load, script } };
 
   it('repeats the run that the script was made from', () => {
@@ -20,7 +20,7 @@ describe('a run from a script', () => {
     expect(generated.verdict.ops.info + generated.verdict.ops.fail).toBeGreaterThan(0);
     const again = runPlan(scripted);
     expect(again.history).toEqual(generated.history);
-    expect(scriptOf(again.history, scripted)).toEqual(script);
+    expect(extractClientScript(again.history, scripted)).toEqual(script);
   });
 
   it('performs the remaining operations when others are removed', () => {

@@ -1,5 +1,5 @@
 import { mustBeBudgets, mustBeHistory, mustBeModel } from './arguments.ts';
-import { type Columns, checkColumns, columnsOf, eventsNamed, isColumns } from './columns/index.ts';
+import { buildPlainColumns, type Columns, checkColumns, eventsNamed, isColumns } from './columns/index.ts';
 import type { CheckOptions, CheckResult } from './evidence.ts';
 import { type Evidence, evidence, invalidResult, type PartitionResult, type Verdict } from './evidence.ts';
 import { type HistoryEvent, type Partition, partition } from './history.ts';
@@ -28,7 +28,7 @@ export function check<State>(model: Model<State>, history: readonly HistoryEvent
   mustBeHistory(history);
   mustBeBudgets(options);
   if (isColumns(history)) return rememberColumns(asResult(checkColumns(model, history, options, checkEvents)), model, history);
-  const columns = columnsOf(model, history);
+  const columns = buildPlainColumns(model, history);
   if (columns === undefined) return checkEvents(model, history, options);
   return remember(asResult(checkColumns(model, columns, options, checkEvents, history)), model, history);
 }
@@ -124,7 +124,7 @@ function checkOne<State>(
   const { verdict, configurations: tried } = result;
   if (verdict === 'invalid') work.results.set(key, invalidResult(key, operations, tried, evidenceFinder(work, part, result)));
   else if (verdict === 'valid') work.results.set(key, { key, verdict, operations, configurations: tried });
-  else work.results.set(key, { key, verdict, operations, configurations: tried, reason: reasonOf(work, part, result) });
+  else work.results.set(key, { key, verdict, operations, configurations: tried, reason: describeSpentBudget(work, part, result) });
   return result;
 }
 
@@ -155,7 +155,7 @@ function evidenceLimits({ timeMs = defaultTimeMs, memoryBytes = defaultMemoryByt
   return { deadline: performance.now() + timeMs, memoryBytes, configurations: evidenceConfigurations, joinStates: false };
 }
 
-function reasonOf<State>({ options }: Work<State>, part: Partition, result: SearchResult & { verdict: 'unknown' }): string {
+function describeSpentBudget<State>({ options }: Work<State>, part: Partition, result: SearchResult & { verdict: 'unknown' }): string {
   const budgets = {
     time: `time budget of ${options.timeMs ?? defaultTimeMs} ms`,
     memory: `memory budget of ${options.memoryBytes ?? defaultMemoryBytes} bytes`,
@@ -195,7 +195,7 @@ function rememberLazily<State>(result: CheckResult, model: Model<State>, history
   return Object.defineProperty(result, context, { get });
 }
 
-export function contextOf(result: CheckResult & { readonly [context]?: CheckContext }): CheckContext | undefined {
+export function checkContext(result: CheckResult & { readonly [context]?: CheckContext }): CheckContext | undefined {
   return result[context];
 }
 

@@ -39,13 +39,13 @@ export function readNamedLines(
 /** Ends early at malformed input. */
 function* eventsIn(chunks: Iterable<Uint8Array>, isWanted: (line: number) => boolean): Generator<ParsedEvent> {
   try {
-    for (const unit of linesOf(chunks)) if (isWanted(unit.line)) yield parseJsonLine(unit);
+    for (const unit of decodeLines(chunks)) if (isWanted(unit.line)) yield parseJsonLine(unit);
   } catch (error) {
     if (!(error instanceof ParseError || error instanceof TypeError)) throw error;
   }
 }
 
-function* linesOf(chunks: Iterable<Uint8Array>): Generator<Unit> {
+function* decodeLines(chunks: Iterable<Uint8Array>): Generator<Unit> {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   const splitter = new Lines();
   for (const chunk of chunks) yield* splitter.push(decoder.decode(chunk, { stream: true }));

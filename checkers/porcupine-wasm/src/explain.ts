@@ -1,5 +1,5 @@
 import { canonical } from './canonical.ts';
-import { type CheckContext, check, contextOf } from './check.ts';
+import { type CheckContext, check, checkContext } from './check.ts';
 import type { CheckResult, Evidence } from './evidence.ts';
 import type { OperationReference } from './history.ts';
 import { type Candidate, type HistoryEvent, partition } from './history.ts';
@@ -64,7 +64,7 @@ export class NoContextError extends Error {
 }
 
 /** Explains an invalid result; other results have no explanation. A result returned by `check` itself holds its model and history. */
-export function explain(result: CheckResult, context: CheckContext | undefined = contextOf(result)): Explanation {
+export function explain(result: CheckResult, context: CheckContext | undefined = checkContext(result)): Explanation {
   if (result.verdict !== 'invalid') return { partitions: [] };
   if (context === undefined) {
     throw new NoContextError('expected a result as check returned it, or the model and the history as a second argument; got a copy alone');
@@ -272,7 +272,7 @@ function failedCasNeeded({ model, history, isPart }: CheckContext, event: number
   const isInvalid = (kept: readonly Candidate[]): boolean => {
     checks -= 1;
     const options = { timeMs: Number.POSITIVE_INFINITY, configurations: configurationsLimit };
-    return check(model, eventsOf(history, [...others, ...kept], event), options).verdict === 'invalid';
+    return check(model, selectCandidateEvents(history, [...others, ...kept], event), options).verdict === 'invalid';
   };
   if (isInvalid([])) return [];
   let needed = failed;
@@ -287,7 +287,7 @@ function failedCasNeeded({ model, history, isPart }: CheckContext, event: number
 }
 
 /** The events of these operations up to position `last`, each at its original position. */
-function eventsOf(history: readonly HistoryEvent[], candidates: readonly Candidate[], last: number): HistoryEvent[] {
+function selectCandidateEvents(history: readonly HistoryEvent[], candidates: readonly Candidate[], last: number): HistoryEvent[] {
   const events: HistoryEvent[] = new Array(last + 1);
   for (const { invoke, complete } of candidates) {
     events[invoke] = history[invoke] as HistoryEvent;

@@ -153,7 +153,7 @@ export function layOut(
   effects: readonly (Effect | undefined)[],
   carried: readonly number[] = [],
 ): Layout {
-  const flags = flagsOf(candidates, effects);
+  const flags = encodeCandidateFlags(candidates, effects);
   const duties: number[] = new Array(candidates.length).fill(0);
   const used: number[] = new Array(candidates.length).fill(0);
   const soft = new Slots();
@@ -174,7 +174,7 @@ export function layOut(
 }
 
 /** The effect `always` is useful only if some operation may replace the state afterwards. */
-function flagsOf(candidates: Partition['candidates'], effects: readonly (Effect | undefined)[]): number[] {
+function encodeCandidateFlags(candidates: Partition['candidates'], effects: readonly (Effect | undefined)[]): number[] {
   const replaced = effects.includes('replaces');
   return candidates.map((candidate, i) => {
     if (candidate.observes) return observes;

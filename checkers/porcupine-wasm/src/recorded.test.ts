@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { check } from './check.ts';
 import type { Columns } from './columns/index.ts';
-import { columnsOf } from './columns/index.ts';
+import { buildPlainColumns } from './columns/index.ts';
 import type { HistoryEvent } from './history.ts';
 import type { Model } from './model.ts';
 import { models } from './models/index.ts';
@@ -47,11 +47,11 @@ test('columns have the same ignored reads as events, or are rejected', () => {
   const written = [...reads, ...compact('0 write x null\n0 fail')];
   const nemesis: HistoryEvent = { process: 'nemesis', type: 'info', f: 'kill', value: null };
   for (const history of [reads, [nemesis, ...reads]]) {
-    const checked = withoutNilReads(model, columnsOf(model, history) as Columns);
+    const checked = withoutNilReads(model, buildPlainColumns(model, history) as Columns);
     expect(checked?.ignored).toEqual(withoutNilReads(model, history).ignored);
     expect(check(model, checked?.history ?? []).verdict).toBe('valid');
   }
-  expect(withoutNilReads(model, columnsOf(model, written) as Columns)).toBeUndefined();
+  expect(withoutNilReads(model, buildPlainColumns(model, written) as Columns)).toBeUndefined();
 });
 
 test('nil is a value, unless an initial value or an option is given', () => {
@@ -68,6 +68,6 @@ test('a history without a successful operation proves nothing', () => {
   const nemesis: HistoryEvent = { process: 'nemesis', type: 'ok', f: 'kill', value: null };
   expect(whyNothingProven([nemesis, ...failed])).toMatch(/^no operation succeeded/);
   const many = compact('0 write x 1\n0 info\n'.repeat(1_100).trim());
-  const columns = columnsOf(models['register'] as Model, many) as Columns;
+  const columns = buildPlainColumns(models['register'] as Model, many) as Columns;
   expect(whyNothingProven(columns)).toMatch(/^no operation succeeded/);
 });

@@ -1,7 +1,7 @@
 import { getOrInsert, type NodeId } from '../../../src/core/index.ts';
 import type { TraceLocation } from '../ledger.ts';
 import { entryAt } from '../ledger.ts';
-import { locationOf, type NodeView } from '../node-view.ts';
+import { type NodeView, pickTraceLocation } from '../node-view.ts';
 import { listNodes, nameNodes, type Problem, type Rule, type RuleContext, sideBySide, whyNoMajority } from '../rule.ts';
 import type { RuleName } from '../rule-names.ts';
 import type { RaftTraceEvent } from '../trace.ts';
@@ -41,10 +41,10 @@ export function exactlyOnce(context: RuleContext): Rule {
             rule,
             title: `${view.node} applied the same write twice`,
             message: `Write ${sequence} of session ${session} took effect twice: before index ${firstIndex}, and at index ${index} (${view.node}, boot ${view.boot}).`,
-            trace: [locationOf(event)],
+            trace: [pickTraceLocation(event)],
           });
         context.remember(1);
-        writes.known.set(sequence, { index, location: locationOf(event) });
+        writes.known.set(sequence, { index, location: pickTraceLocation(event) });
       } else if (first.index !== index)
         ledger.violated({
           rule,
@@ -53,7 +53,7 @@ export function exactlyOnce(context: RuleContext): Rule {
               ? `${view.node} applied the same write twice`
               : `${nameNodes(first.location.node, view.node)} applied the same write at different indexes (${first.index}, ${index})`,
           message: `Write ${sequence} of session ${session} took effect twice: at index ${first.index} (${first.location.node}, boot ${first.location.boot}) and at index ${index} (${view.node}, boot ${view.boot}).`,
-          trace: [first.location, locationOf(event)],
+          trace: [first.location, pickTraceLocation(event)],
         });
     },
     forgetBefore(index) {
@@ -97,7 +97,7 @@ export function readUnconfirmed({ ledger, hasOneClock, declaration }: RuleContex
       if (event.event === 'send' && event.type === 'append-reply') return rounds.answered(view.node, event.to, event.term, event.round);
       if (event.event === 'lease') return rounds.leased(view.node, event.term, event.at + event.leaseMs * SLOWEST_CLOCK);
       if (hasOneClock && declaration.isReference) checkRounds(event, view);
-      if (event.event === 'commit' && event.role === 'leader') recent.committed({ index: event.index, location: locationOf(event) });
+      if (event.event === 'commit' && event.role === 'leader') recent.committed({ index: event.index, location: pickTraceLocation(event) });
       if (event.event === 'read-begin' && hasOneClock)
         recent.began(event.id, { at: event.at, byLeader: view.leads === event.term ? event.term : undefined });
       if (event.event === 'read' && event.id !== null && event.readIndex !== null) {
@@ -107,7 +107,7 @@ export function readUnconfirmed({ ledger, hasOneClock, declaration }: RuleContex
             rule,
             title: `${view.node} answered a read though it had missed a commit`,
             message: `${view.node} (boot ${view.boot}), ${event.role} in term ${event.term}, answered a read of ${JSON.stringify(event.key)} with the read index ${event.readIndex}, but ${missed.location.node} had committed index ${missed.index} before it got the read.`,
-            trace: [missed.location, locationOf(event)],
+            trace: [missed.location, pickTraceLocation(event)],
           });
       }
       if (event.event === 'read') {
@@ -118,7 +118,7 @@ export function readUnconfirmed({ ledger, hasOneClock, declaration }: RuleContex
             rule,
             title: `${view.node} answered a read ${problem.title}`,
             message: `${view.node} (boot ${view.boot}), ${event.role} in term ${event.term}, answered a read of ${JSON.stringify(event.key)} ${problem.message}.`,
-            trace: [locationOf(event)],
+            trace: [pickTraceLocation(event)],
           });
       }
       if (event.event === 'send' && event.type === 'read-index-reply' && event.readIndex !== null && view.log !== undefined) {
@@ -133,7 +133,7 @@ export function readUnconfirmed({ ledger, hasOneClock, declaration }: RuleContex
           rule,
           title: `${view.node} confirmed a read ${problem.title}`,
           message: `${view.node} (boot ${view.boot}) sent ${event.to} the read index ${readIndex} in term ${event.term}, but ${problem.message}.`,
-          trace: [locationOf(event)],
+          trace: [pickTraceLocation(event)],
           evidence: sideBySide([[view.node, view.log]], readIndex),
         });
       }
@@ -156,7 +156,7 @@ export function readUnconfirmed({ ledger, hasOneClock, declaration }: RuleContex
       rule,
       title: `${node} confirmed a read by answers from before it`,
       message: `${node} (boot ${boot}) confirmed the read ${event.id} as leader of term ${event.term}. But ${who} had answered a message from after the read began: ${problem}. Another node may lead already.`,
-      trace: [locationOf(event)],
+      trace: [pickTraceLocation(event)],
     });
   }
 }

@@ -2,8 +2,8 @@ import { getOrInsert, type NodeId, roundMs } from '../../../src/core/index.ts';
 import type { Declaration } from '../declaration.ts';
 import type { TraceLocation } from '../ledger.ts';
 import { type Entry, entryAt, lacks } from '../ledger.ts';
-import { locationOf, type NodeView } from '../node-view.ts';
-import { listNodes, logsOf, nameNodes, type Problem, type Rule, type RuleContext, sideBySide, whyNoMajority } from '../rule.ts';
+import { type NodeView, pickTraceLocation } from '../node-view.ts';
+import { listNodes, memoryAndDiskLogs, nameNodes, type Problem, type Rule, type RuleContext, sideBySide, whyNoMajority } from '../rule.ts';
 import type { RuleName } from '../rule-names.ts';
 import { type Acknowledgement, isAcknowledgement, type RaftTraceEvent } from '../trace.ts';
 
@@ -34,13 +34,13 @@ export function commitLegality(context: RuleContext): Rule {
       const entry = committedEntry(event, view);
       if (isCounted) checkLeader(event, view, entry);
       if (entry === undefined) return;
-      if (event.role === 'leader') committedLog.byLeader(entry, locationOf(event));
-      else committedLog.byFollower({ entry, location: locationOf(event), term: event.term, leader: event.leader });
+      if (event.role === 'leader') committedLog.byLeader(entry, pickTraceLocation(event));
+      else committedLog.byFollower({ entry, location: pickTraceLocation(event), term: event.term, leader: event.leader });
     },
     after(event, view) {
       if (event.event !== 'install' || view.snapshot === undefined) return;
       const { term, leader } = event;
-      committedLog.byFollower({ entry: view.snapshot, location: locationOf(event), term, leader, isSnapshot: true });
+      committedLog.byFollower({ entry: view.snapshot, location: pickTraceLocation(event), term, leader, isSnapshot: true });
     },
     finish() {
       acknowledgements.finish();
@@ -55,7 +55,7 @@ export function commitLegality(context: RuleContext): Rule {
         event,
         view,
         `${view.node} committed an entry of term ${entryTerm} in term ${term} by counting its copies`,
-        `${leaderOf(event, view)} committed index ${index} by counting, and that entry is of term ${entryTerm}. A leader may count only for entries of its own term, which commit the older ones too (Figure 8 of the paper shows why).`,
+        `${describeCommitLeader(event, view)} committed index ${index} by counting, and that entry is of term ${entryTerm}. A leader may count only for entries of its own term, which commit the older ones too (Figure 8 of the paper shows why).`,
       );
     if (matches === null) return;
     const counted = holdersOf(index, matches);
@@ -68,9 +68,9 @@ export function commitLegality(context: RuleContext): Rule {
         event,
         view,
         `${view.node} committed an entry without a majority`,
-        `${leaderOf(event, view)} committed index ${index} held by ${listNodes(counted)}: ${problem}.`,
+        `${describeCommitLeader(event, view)} committed index ${index} held by ${listNodes(counted)}: ${problem}.`,
       );
-    const location = locationOf(event);
+    const location = pickTraceLocation(event);
     for (const node of counted) {
       if (node === view.node) checkSeparateDisk(event, view, entry);
       else if (declaration.has('send')) acknowledgements.counted({ follower: node, leader: view.node, term, index, entry, location });
@@ -85,7 +85,7 @@ export function commitLegality(context: RuleContext): Rule {
       event,
       view,
       `${view.node} committed an entry that was not on its own disk yet`,
-      `${leaderOf(event, view)} counted itself for index ${event.index}, but on its disk ${log.index < event.index ? `only the entries up to ${log.index} are durable` : 'another entry is durable there'}.`,
+      `${describeCommitLeader(event, view)} counted itself for index ${event.index}, but on its disk ${log.index < event.index ? `only the entries up to ${log.index} are durable` : 'another entry is durable there'}.`,
     );
   }
 
@@ -108,11 +108,17 @@ export function commitLegality(context: RuleContext): Rule {
   }
 
   function violated(event: Commit, view: NodeView, title: string, message: string): void {
-    ledger.violated({ rule, title, message, trace: [locationOf(event)], evidence: sideBySide(logsOf(view), event.index) });
+    ledger.violated({
+      rule,
+      title,
+      message,
+      trace: [pickTraceLocation(event)],
+      evidence: sideBySide(memoryAndDiskLogs(view), event.index),
+    });
   }
 }
 
-function leaderOf({ term }: Commit, { node, boot }: NodeView): string {
+function describeCommitLeader({ term }: Commit, { node, boot }: NodeView): string {
   return `${node}, leader of term ${term} (boot ${boot}),`;
 }
 
@@ -178,7 +184,7 @@ class Acknowledgements {
     if (known !== undefined && known.index >= matchIndex) return;
     if (known === undefined) this.#context.remember(1);
     const last = view.log === undefined ? undefined : entryAt(view.log, matchIndex);
-    pair.acknowledged = { index: matchIndex, last, location: locationOf(event) };
+    pair.acknowledged = { index: matchIndex, last, location: pickTraceLocation(event) };
     this.#checkEarly(pair, pair.acknowledged);
   }
 
@@ -375,7 +381,7 @@ export function applyAfterCommit({ ledger, declaration }: RuleContext): Rule {
       if (event.event === 'install') account.evaluated += 1;
       if (event.event !== 'apply' && event.event !== 'reply' && event.event !== 'compact') return;
       account.evaluated += 1;
-      const progress = progressOf(view, declaration);
+      const progress = declaredProgress(view, declaration);
       const problem =
         event.event === 'apply'
           ? applyProblem(event, progress)
@@ -387,7 +393,7 @@ export function applyAfterCommit({ ledger, declaration }: RuleContext): Rule {
         rule,
         title: `${view.node} ${problem.title}`,
         message: `${view.node} (boot ${view.boot}) ${didInEvent[event.event]} index ${event.index}, but ${problem.message}.`,
-        trace: view.commitLocation === undefined ? [locationOf(event)] : [view.commitLocation, locationOf(event)],
+        trace: view.commitLocation === undefined ? [pickTraceLocation(event)] : [view.commitLocation, pickTraceLocation(event)],
         evidence: sideBySide([[view.node, view.log]], event.index),
       });
     },
@@ -397,7 +403,7 @@ export function applyAfterCommit({ ledger, declaration }: RuleContext): Rule {
 /** Indexes that a node has certainly not passed; undefined if there is no such bound. */
 type Progress = Pick<NodeView, 'appliedIndex' | 'commitIndex' | 'log'>;
 
-function progressOf(view: NodeView, declaration: Declaration): Progress {
+function declaredProgress(view: NodeView, declaration: Declaration): Progress {
   if (declaration.isReference) return view;
   return { appliedIndex: undefined, commitIndex: declaration.has('commit') ? view.commitIndex : undefined, log: view.log };
 }
@@ -492,10 +498,11 @@ export function stateMachineSafety(context: RuleContext): Rule {
     const first = applied.get(index);
     if (first === undefined) {
       context.remember(1);
-      applied.set(index, { hash, stateHash, location: locationOf(event), isSnapshot });
+      applied.set(index, { hash, stateHash, location: pickTraceLocation(event), isSnapshot });
       return;
     }
-    if (first.hash === hash && first.stateHash === null) applied.set(index, { hash, stateHash, location: locationOf(event), isSnapshot });
+    if (first.hash === hash && first.stateHash === null)
+      applied.set(index, { hash, stateHash, location: pickTraceLocation(event), isSnapshot });
     if (first.hash === hash && (first.stateHash === stateHash || first.stateHash === null || stateHash === null)) return;
     const here = `${isSnapshot ? 'a snapshot of ' : ''}${view.node} (boot ${view.boot})`;
     const there = `${first.isSnapshot ? 'a snapshot of ' : ''}${first.location.node} (boot ${first.location.boot})`;
@@ -505,14 +512,15 @@ export function stateMachineSafety(context: RuleContext): Rule {
         ? `${there} and ${here} ${did} the same entries up to index ${index} and hold different states: ${first.stateHash} and ${stateHash}.`
         : `${there} and ${here} ${did} different entries at index ${index}: ${first.hash} and ${hash} (of term ${term}).`;
     const other = context.view(first.location.node);
-    const logs = other === undefined || other === view ? logsOf(view) : [...logsOf(other), ...logsOf(view)];
+    const logs =
+      other === undefined || other === view ? memoryAndDiskLogs(view) : [...memoryAndDiskLogs(other), ...memoryAndDiskLogs(view)];
     const nodes = nameNodes(first.location.node, view.node);
     ledger.violated({
       rule,
       title:
         first.hash === hash ? `${nodes} had different data after the same entries` : `${nodes} applied different entries at index ${index}`,
       message,
-      trace: [first.location, locationOf(event)],
+      trace: [first.location, pickTraceLocation(event)],
       evidence: sideBySide(logs, index),
     });
   }

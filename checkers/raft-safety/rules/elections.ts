@@ -1,7 +1,7 @@
 import type { NodeId } from '../../../src/core/index.ts';
 import type { TraceLocation } from '../ledger.ts';
 import { type Entry, entryAt } from '../ledger.ts';
-import { isVote, locationOf, type Members, type NodeView } from '../node-view.ts';
+import { isVote, type Members, type NodeView, pickTraceLocation } from '../node-view.ts';
 import { listNodes, type Rule, type RuleContext, sideBySide, whyNoMajority } from '../rule.ts';
 import { type RuleName, raftRules } from '../rule-names.ts';
 import type { RaftTraceEvent } from '../trace.ts';
@@ -37,7 +37,7 @@ export function electionSafety(context: RuleContext): Rule {
           ledger.violated({
             rule,
             message: `${view.node} voted for ${earlier.candidate} (boot ${earlier.location.boot}) and for ${candidate} (boot ${view.boot}) in term ${event.term}. A node has one vote in a term, even if it crashes.`,
-            trace: [earlier.location, locationOf(event)],
+            trace: [earlier.location, pickTraceLocation(event)],
             evidence: { term: event.term, voter: view.node, candidates: [earlier.candidate, candidate] },
             title: `${view.node} voted twice in term ${event.term}`,
             isContradiction: true,
@@ -45,7 +45,7 @@ export function electionSafety(context: RuleContext): Rule {
       }
       if (event.event !== 'lead') return;
       if (declaration.isReference) account.evaluated += 1;
-      const election = { term: event.term, leader: view.node, votes: event.votes ?? [], location: locationOf(event) };
+      const election = { term: event.term, leader: view.node, votes: event.votes ?? [], location: pickTraceLocation(event) };
       const known = elections.get(event.term);
       // For other nodes than ours, `reportedElections` finds two leaders, and a single voter may lead before its term is durable.
       const isAgain = known?.leader === view.node && known.location.boot !== view.boot && view.members?.voters.length !== 1;
@@ -155,7 +155,7 @@ export function voteDurability({ ledger, declaration }: RuleContext): Rule {
       rule,
       title: `${view.node} gave a vote before it was on disk`,
       message: `${view.node} (boot ${view.boot}) ${what}, but ${instead}. After a crash it may vote again.`,
-      trace: [locationOf(event)],
+      trace: [pickTraceLocation(event)],
       evidence: {
         durableTerm: view.durable.term,
         durableVotes: Object.fromEntries([...votes].slice(-SHOWN_VOTES).map(([term, votedFor]) => [String(term), votedFor])),
@@ -200,7 +200,7 @@ export function leaderCompleteness(context: RuleContext): Rule {
           return;
         }
         context.remember(1);
-        const leadership: Leadership = { term: event.term, last: view.log, location: locationOf(event) };
+        const leadership: Leadership = { term: event.term, last: view.log, location: pickTraceLocation(event) };
         leaderships.push(leadership);
         account.evaluated += 1;
         for (const [term, { entry, location }] of committed) if (term < leadership.term) compare(leadership, entry, term, location);
@@ -210,7 +210,7 @@ export function leaderCompleteness(context: RuleContext): Rule {
         const highest = committed.get(event.term);
         if (entry === undefined || (highest !== undefined && highest.entry.index >= entry.index)) return;
         if (highest === undefined) context.remember(1);
-        const location = locationOf(event);
+        const location = pickTraceLocation(event);
         committed.set(event.term, { entry, location });
         for (const leadership of leaderships)
           if (leadership.term > event.term) {
@@ -281,7 +281,7 @@ export function leaderLease({ ledger, hasOneClock, declaration }: RuleContext): 
   return {
     events: hasOneClock && declaration.has('boot', 'role', 'lease') ? ['lease', 'lead', 'role', 'boot'] : [],
     before(event, { node }) {
-      const location = locationOf(event);
+      const location = pickTraceLocation(event);
       // Whoever no longer leads answers no reads alone.
       if (event.event === 'boot' || (event.event === 'role' && event.role !== 'leader')) leases.delete(node);
       if (event.event === 'lead') {

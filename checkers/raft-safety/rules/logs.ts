@@ -1,9 +1,9 @@
 import type { JsonObject, NodeId } from '../../../src/core/index.ts';
 import type { TraceLocation } from '../ledger.ts';
 import { type Entry, entryAt, lacks } from '../ledger.ts';
-import { locationOf, type NodeView } from '../node-view.ts';
+import { type NodeView, pickTraceLocation } from '../node-view.ts';
 import type { Rule, RuleContext } from '../rule.ts';
-import { logsOf, nameNodes, SHOWN_ENTRIES, sideBySide } from '../rule.ts';
+import { memoryAndDiskLogs, nameNodes, SHOWN_ENTRIES, sideBySide } from '../rule.ts';
 import type { RuleName } from '../rule-names.ts';
 import { isAcknowledgement, type RaftTraceEvent } from '../trace.ts';
 
@@ -23,20 +23,20 @@ export function logMatching({ ledger }: RuleContext): Rule {
         rule,
         title: `${view.node} appended entries that did not continue its log`,
         message: `${view.node} (boot ${view.boot}) appended entries from index ${event.firstIndex} on in term ${event.term}, though its log ended at ${view.log.index} and nothing was truncated.`,
-        trace: [locationOf(event)],
+        trace: [pickTraceLocation(event)],
         evidence: sideBySide([[view.node, view.log]], event.firstIndex),
       });
     },
     after(event, view) {
       if (event.event === 'install' && view.snapshot !== undefined) {
         account.evaluated += 1;
-        checkEntry(view.snapshot, view, locationOf(event));
+        checkEntry(view.snapshot, view, pickTraceLocation(event));
       }
       if ((event.event !== 'append' && event.event !== 'boot') || view.log === undefined) return;
       const firstIndex = event.event === 'append' ? event.firstIndex : (event.snapshot?.index ?? 1);
       for (let entry = entryAt(view.log, view.log.index); entry !== undefined && entry.index >= firstIndex; entry = entry.parent) {
         account.evaluated += 1;
-        checkEntry(entry, view, locationOf(event));
+        checkEntry(entry, view, pickTraceLocation(event));
       }
     },
   };
@@ -84,7 +84,7 @@ export function leaderAppendOnly({ ledger, declaration }: RuleContext): Rule {
           rule,
           title: `${view.node} removed entries of its own log while it led term ${view.leads}`,
           message: `${view.node} removed the entries from index ${event.fromIndex} on while it led term ${view.leads} (boot ${view.boot}). A leader's log only grows.`,
-          trace: [locationOf(event)],
+          trace: [pickTraceLocation(event)],
           evidence: sideBySide([[view.node, view.log]], event.fromIndex),
         });
       }
@@ -102,7 +102,7 @@ export function leaderAppendOnly({ ledger, declaration }: RuleContext): Rule {
         rule,
         title: `${view.node} appended ${foreign === undefined ? 'entries that did not continue its log' : `an entry of term ${foreign}`} while it led term ${event.term}`,
         message: `${view.node}, leader of term ${event.term} (boot ${view.boot}), appended ${wrong}. A leader adds entries of its own term at the end of its log.`,
-        trace: [locationOf(event)],
+        trace: [pickTraceLocation(event)],
         evidence: sideBySide([[view.node, view.log]], event.firstIndex),
       });
     },
@@ -170,7 +170,7 @@ export function truncation({ ledger, remember }: RuleContext): Rule {
       account.evaluated += 1;
       const { term, fromIndex } = event;
       const { commitIndex = 0, commitLocation, ackedInTerm, log } = view;
-      const location = locationOf(event);
+      const location = pickTraceLocation(event);
       const removes = `${view.node} (boot ${view.boot}) removed the entries from index ${fromIndex} on in term ${term}`;
       const evidence = sideBySide([[view.node, log]], fromIndex);
       if (fromIndex <= commitIndex)
@@ -242,8 +242,8 @@ export function appendDurability({ ledger }: RuleContext): Rule {
         rule,
         title: `${view.node} acknowledged an entry ${event.matchIndex > view.log.index ? 'that it did not have' : 'before it was on disk'}`,
         message: `${view.node} (boot ${view.boot}) acknowledged index ${event.matchIndex} to ${event.to} in term ${event.term}, but ${problem}.`,
-        trace: [locationOf(event)],
-        evidence: sideBySide(logsOf(view), event.matchIndex),
+        trace: [pickTraceLocation(event)],
+        evidence: sideBySide(memoryAndDiskLogs(view), event.matchIndex),
       });
     },
   };
@@ -357,7 +357,7 @@ export function recovery({ ledger, declaration }: RuleContext): Rule {
       rule,
       title: `${event.node} ${title}`,
       message: `${event.node} (boot ${event.boot}) ${what}.`,
-      trace: earlier === undefined ? [locationOf(event)] : [earlier, locationOf(event)],
+      trace: earlier === undefined ? [pickTraceLocation(event)] : [earlier, pickTraceLocation(event)],
       // A lost vote does not lose data.
       ...(evidence === undefined ? { isContradiction: true } : { evidence, harm: 'lost' }),
     });
@@ -400,21 +400,21 @@ export function monotonic({ ledger, declaration }: RuleContext): Rule {
           rule,
           title: `${view.node} went back from term ${view.term} to term ${event.term}`,
           message: `${bootOf(view)} was in term ${view.term} and is back in term ${event.term}.`,
-          trace: view.termLocation === undefined ? [locationOf(event)] : [view.termLocation, locationOf(event)],
+          trace: view.termLocation === undefined ? [pickTraceLocation(event)] : [view.termLocation, pickTraceLocation(event)],
         });
       if (name === 'commit' && event.index < (view.commitIndex ?? 0))
         ledger.violated({
           rule,
           title: `the commit index of ${view.node} went back`,
           message: `${bootOf(view)} had committed index ${view.commitIndex}, and its commit index is back at ${event.index}.`,
-          trace: view.commitLocation === undefined ? [locationOf(event)] : [view.commitLocation, locationOf(event)],
+          trace: view.commitLocation === undefined ? [pickTraceLocation(event)] : [view.commitLocation, pickTraceLocation(event)],
         });
       if (name === 'apply' && event.index <= (view.appliedIndex ?? 0))
         ledger.violated({
           rule,
           title: `${view.node} applied an entry again`,
           message: `${bootOf(view)} had applied index ${view.appliedIndex}, and applies index ${event.index} again.`,
-          trace: [locationOf(event)],
+          trace: [pickTraceLocation(event)],
         });
       if (name === 'install' || name === 'compact') checkSnapshot(event, view);
     },
@@ -426,14 +426,14 @@ export function monotonic({ ledger, declaration }: RuleContext): Rule {
         rule,
         title: `${view.node} replaced its state by an older snapshot`,
         message: `${bootOf(view)} had committed index ${view.commitIndex}, and replaced its state by a snapshot up to index ${event.index}.`,
-        trace: view.commitLocation === undefined ? [locationOf(event)] : [view.commitLocation, locationOf(event)],
+        trace: view.commitLocation === undefined ? [pickTraceLocation(event)] : [view.commitLocation, pickTraceLocation(event)],
       });
     if (event.event === 'compact' && declaration.isReference && event.index < (view.snapshot?.index ?? 0))
       ledger.violated({
         rule,
         title: `${view.node} replaced its snapshot by an older one`,
         message: `${bootOf(view)} had a snapshot up to index ${view.snapshot?.index}, and made an older one, up to index ${event.index}.`,
-        trace: [locationOf(event)],
+        trace: [pickTraceLocation(event)],
       });
   }
 }

@@ -1,6 +1,6 @@
 import type { TraceLocation } from '../ledger.ts';
 import { type Entry, entryAt } from '../ledger.ts';
-import { locationOf, type Members, type NodeView } from '../node-view.ts';
+import { type Members, type NodeView, pickTraceLocation } from '../node-view.ts';
 import { listNodes, type Rule, type RuleContext } from '../rule.ts';
 import type { RuleName } from '../rule-names.ts';
 
@@ -26,7 +26,7 @@ export function membership(context: RuleContext): Rule {
   return {
     events: ['members', 'lead', 'commit'],
     before(event, view) {
-      const location = locationOf(event);
+      const location = pickTraceLocation(event);
       if (event.event !== 'members') {
         if (decisions.size > 0 && declaration.isReference)
           checkNewest(view, location, event.event === 'lead' || (event.event === 'commit' && event.role === 'leader'));
@@ -52,10 +52,10 @@ export function membership(context: RuleContext): Rule {
       if (known === undefined) {
         context.remember(1);
         decisions.set(entry.hash, { entry, members, location });
-      } else if (textOf(known.members) !== textOf(members))
+      } else if (describeVoters(known.members) !== describeVoters(members))
         violated(
           `${known.location.node} and ${view.node} read different members from one entry`,
-          `The entry at index ${index} means ${textOf(known.members)} to ${known.location.node}, and ${textOf(members)} to ${view.node}.`,
+          `The entry at index ${index} means ${describeVoters(known.members)} to ${known.location.node}, and ${describeVoters(members)} to ${view.node}.`,
           known.location,
           location,
         );
@@ -77,7 +77,7 @@ export function membership(context: RuleContext): Rule {
       if (index <= members.index || entryAt(log, index) !== decision.entry) continue;
       violated(
         `${node} ${isLeader ? 'counted a majority among' : 'still follows'} members that had been replaced`,
-        `${node} (boot ${boot}) ${isLeader ? 'counted among' : 'follows'} ${textOf(members)}, though its log has newer members at index ${index}: ${textOf(decision.members)}.`,
+        `${node} (boot ${boot}) ${isLeader ? 'counted among' : 'follows'} ${describeVoters(members)}, though its log has newer members at index ${index}: ${describeVoters(decision.members)}.`,
         decision.location,
         location,
       );
@@ -99,12 +99,12 @@ function stepProblem(last: Members, next: Members, commitIndex: number | undefin
   const changed = [...last.voters, ...next.voters].filter((node) => last.voters.includes(node) !== next.voters.includes(node));
   if (next.formerVoters === null && changed.length === 1 && !isJointOnly) return undefined;
   if (next.formerVoters === null)
-    return isSame ? undefined : `replaced ${textOf(last)} by ${textOf(next)} without a time in which both decide`;
+    return isSame ? undefined : `replaced ${describeVoters(last)} by ${describeVoters(next)} without a time in which both decide`;
   return listNodes(last.voters.toSorted()) === listNodes(next.formerVoters.toSorted())
     ? undefined
     : `named ${listNodes(next.formerVoters)} as the former voters, but they were ${listNodes(last.voters)}`;
 }
 
-function textOf({ voters, formerVoters }: Members): string {
+function describeVoters({ voters, formerVoters }: Members): string {
   return `the voters ${listNodes(voters)}${formerVoters === null ? '' : ` beside the former ones ${listNodes(formerVoters)}`}`;
 }

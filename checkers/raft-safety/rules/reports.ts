@@ -1,7 +1,7 @@
 import { getOrInsert, type NodeId } from '../../../src/core/index.ts';
 import { describe, type EntryFact, Facts } from '../facts.ts';
 import type { TraceLocation } from '../ledger.ts';
-import { locationOf } from '../node-view.ts';
+import { pickTraceLocation } from '../node-view.ts';
 import type { Rule, RuleContext } from '../rule.ts';
 import { describeLoss, StoredLog } from '../stored-log.ts';
 import type { RaftTraceEvent } from '../trace.ts';
@@ -16,11 +16,11 @@ export function reportedElections(context: RuleContext): Rule {
     before(event) {
       if (event.event === 'persist')
         for (const record of event.records)
-          if (record.kind === 'vote' && record.votedFor) facts.voted(record.term, record.votedFor, locationOf(event));
+          if (record.kind === 'vote' && record.votedFor) facts.voted(record.term, record.votedFor, pickTraceLocation(event));
       if (event.event === 'persist' || lastTerms.get(event.node) === event.term) return;
       if (event.event !== 'lead' && event.event !== 'send' && event['role'] !== 'leader') return;
       lastTerms.set(event.node, event.term);
-      facts.led(event.term, locationOf(event));
+      facts.led(event.term, pickTraceLocation(event));
     },
   };
 }
@@ -47,12 +47,12 @@ export function reportedEntries(context: RuleContext): Rule {
   return {
     events: ['boot', 'append', 'persist', 'truncate', 'commit', 'apply', 'lead'],
     before(event) {
-      const location = locationOf(event);
+      const location = pickTraceLocation(event);
       if (context.rebuilds.liesBetween(event.node, boots.get(event.node) ?? 0, event.boot)) logs.delete(event.node);
       boots.set(event.node, event.boot);
       const log = getOrInsert(logs, event.node, () => new StoredLog());
       if (event.event === 'boot') recover(event, log, location);
-      if (event.event === 'append') report(entriesOf(event.firstIndex, event), location);
+      if (event.event === 'append') report(buildEntryFacts(event.firstIndex, event), location);
       if (event.event === 'persist') persist(event, log, location);
       if (event.event === 'truncate') log.delete(event.fromIndex);
       if (event.event === 'lead') elections.set(event.term, { index: event.lastIndex, hash: event.lastHash, location });
@@ -84,14 +84,14 @@ export function reportedEntries(context: RuleContext): Rule {
       if (record.kind === 'truncate') log.delete(record.fromIndex);
       if (record.kind === 'snapshot') log.snapshot(record);
       if (record.kind !== 'entries') continue;
-      const entries = entriesOf(record.firstIndex, record);
+      const entries = buildEntryFacts(record.firstIndex, record);
       report(entries, location);
       for (const entry of entries) log.store(entry, location);
     }
   }
 
   function recover(event: Extract<RaftTraceEvent, { event: 'boot' }>, log: StoredLog, location: TraceLocation): void {
-    const entries = entriesOf(event.lastIndex - event.terms.length + 1, event);
+    const entries = buildEntryFacts(event.lastIndex - event.terms.length + 1, event);
     report(entries, location);
     const lost = log.reopen({ term: event.term, entries, snapshot: event.snapshot ?? null }, location, false);
     if (lost !== undefined)
@@ -110,6 +110,9 @@ export function reportedEntries(context: RuleContext): Rule {
   }
 }
 
-export function entriesOf(firstIndex: number, { terms, hashes }: { terms: readonly number[]; hashes: readonly string[] }): EntryFact[] {
+export function buildEntryFacts(
+  firstIndex: number,
+  { terms, hashes }: { terms: readonly number[]; hashes: readonly string[] },
+): EntryFact[] {
   return terms.map((term, at) => ({ index: firstIndex + at, term, digest: hashes[at] ?? '' }));
 }

@@ -145,7 +145,7 @@ export class Solver {
     graph.move(later, earlier);
     const level = possible > 1 ? levels.push([]) : this.levelOf(reasons);
     const choice = { edge: graph.add(earlier, later), level, sequence: this.sequence++, clause, reasons };
-    this.effort.allocate(bytesOf(choice));
+    this.effort.allocate(choiceSizeBytes(choice));
     this.choices[choice.edge - this.firstChosen] = choice;
     if (level > 0) levels[level - 1]?.push(choice);
     return undefined;
@@ -196,12 +196,12 @@ export class Solver {
       .flat()
       .reverse()) {
       graph.remove(choice.edge);
-      effort.allocate(-bytesOf(choice));
+      effort.allocate(-choiceSizeBytes(choice));
     }
     return clause;
   }
 }
 
-function bytesOf({ reasons }: Choice): number {
+function choiceSizeBytes({ reasons }: Choice): number {
   return CHOICE_BYTES + NUMBER_BYTES * reasons.length;
 }

@@ -59,7 +59,7 @@ async function addAndRemoveLearner(node: Endpoint): Promise<Json> {
 
 async function removeVoter(cluster: ControlledCluster): Promise<Json> {
   const [target = ''] = cluster.targets;
-  const leader = leaderOf(cluster);
+  const leader = leaderEndpoint(cluster);
   // A linearizable read would keep the change from a partitioned leader.
   const member = await findMember(leader, peerUrlOf(cluster, target));
   if (member === undefined) throw unavailable(`the leader does not know ${target} as a member`);
@@ -73,7 +73,7 @@ async function restoreVoter(cluster: ControlledCluster): Promise<void> {
   const [target = ''] = cluster.targets;
   const replacement = cluster.state[replacementKey(target)] as Replacement | undefined;
   if (replacement === undefined) return;
-  const leader = leaderOf(cluster);
+  const leader = leaderEndpoint(cluster);
   const url = peerUrlOf(cluster, target);
   // After a linearizable read, the node has applied all committed changes.
   await askQuorum(leader, '/v3/kv/range', { key: 'AA==' });
@@ -104,7 +104,7 @@ async function startLearner(cluster: ControlledCluster, target: NodeId, { ID }: 
   if (!cluster.isUp(target)) throw unavailable(`${target} has not joined yet`);
 }
 
-function leaderOf(cluster: ControlledCluster): Endpoint {
+function leaderEndpoint(cluster: ControlledCluster): Endpoint {
   const leader = cluster.leader?.();
   if (leader === undefined) throw unavailable('no node leads');
   return endpointOf(cluster, leader);

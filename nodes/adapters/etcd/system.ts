@@ -7,7 +7,7 @@ import { type ProbedNode, post, readVariables, refusedIf } from './gateway.ts';
 import { endpointOf, joinFlags, memberChange, memberReplacement, readVoters } from './members.ts';
 import { plans } from './plans.ts';
 import { snapshot } from './snapshot.ts';
-import { rangeOf } from './values.ts';
+import { prefixRange } from './values.ts';
 import { readWal } from './wal.ts';
 import { watchClient } from './watch.ts';
 import { lease } from './workloads.ts';
@@ -131,7 +131,7 @@ async function readState(node: ProbedNode): Promise<Json> {
   if (!isJsonObject(raft)) throw new Error('/debug/vars has no raft.status');
   const { raftState = '', term = 0, commit = 0 } = raft;
   const { keyPrefix } = node;
-  const { header, kvs = [], count = 0 } = await post(node, '/v3/kv/range', { ...firstKeys, ...(keyPrefix && rangeOf(keyPrefix)) });
+  const { header, kvs = [], count = 0 } = await post(node, '/v3/kv/range', { ...firstKeys, ...(keyPrefix && prefixRange(keyPrefix)) });
   const { revision = '0' } = isJsonObject(header) ? header : {};
   const keysHash = createHash('sha256').update(JSON.stringify(kvs)).digest('hex').slice(0, 16);
   // The members of an attached cluster have other names than its nodes, and most of its database is not the run's.

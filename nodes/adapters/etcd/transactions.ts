@@ -9,14 +9,14 @@ import { encode, encodeJson, keyIn } from './values.ts';
 const path = '/v3/kv/txn';
 
 export function readRequest(transaction: Transaction, serializable: boolean): HttpRequest {
-  return { method: 'POST', path, body: { success: rangesOf(transaction, serializable) } };
+  return { method: 'POST', path, body: { success: buildRangeRequests(transaction, serializable) } };
 }
 
 /** `request` is the one that `body` answers. */
 export function afterResponse(transaction: Transaction, body: JsonObject, request: HttpRequest): AttemptResult | { next: HttpRequest } {
   // etcd leaves out `false`.
   if (body['succeeded'] !== true) return error('rolled-back');
-  const keys = keysOf(transaction);
+  const keys = transactionKeys(transaction);
   const responses: readonly Json[] = Array.isArray(body['responses']) ? body['responses'] : [];
   const ranges = responses.map((response) => (isJsonObject(response) ? response['response_range'] : undefined)).filter(isJsonObject);
   if (ranges.length !== keys.length) return error('malformed');
@@ -27,13 +27,13 @@ export function afterResponse(transaction: Transaction, body: JsonObject, reques
   const compare = [...stored].map(([key, { revision }]) => ({ key: encode(key), target: 'MOD', result: 'EQUAL', mod_revision: revision }));
   const puts = [...writes].map(([key, value]) => ({ requestPut: { key: encode(key), value: encodeJson(value) } }));
   // The keys are read again, so that the answer follows from this response alone.
-  return { next: { method: 'POST', path, body: { compare, success: [...rangesOf(transaction, false), ...puts] } } };
+  return { next: { method: 'POST', path, body: { compare, success: [...buildRangeRequests(transaction, false), ...puts] } } };
 }
 
-function rangesOf(transaction: Transaction, serializable: boolean): JsonObject[] {
-  return keysOf(transaction).map((key) => ({ requestRange: { key: encode(key), serializable } }));
+function buildRangeRequests(transaction: Transaction, serializable: boolean): JsonObject[] {
+  return transactionKeys(transaction).map((key) => ({ requestRange: { key: encode(key), serializable } }));
 }
 
-function keysOf({ steps }: Transaction): string[] {
+function transactionKeys({ steps }: Transaction): string[] {
   return [...new Set(steps.map(([, key]) => key))];
 }

@@ -19,7 +19,7 @@ export function encode(text: string): string {
 }
 
 /** The range of all keys that begin with this text, whose last character must be ASCII. */
-export function rangeOf(prefix: string): { readonly key: string; readonly range_end: string } {
+export function prefixRange(prefix: string): { readonly key: string; readonly range_end: string } {
   const next = String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
   return { key: encode(prefix), range_end: encode(prefix.slice(0, -1) + next) };
 }

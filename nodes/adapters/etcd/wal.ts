@@ -14,7 +14,7 @@ export function readWal(folder: string): NodeLog | undefined {
   const entries: NodeLog['entries'][number][] = [];
   let committed = 0;
   for (const { type, data } of recordsIn(files.sort().map((name) => join(folder, name)))) {
-    const fields = fieldsOf(data) ?? new Map();
+    const fields = decodeProtobufFields(data) ?? new Map();
     if (type === recordTypes.state) committed = numberIn(fields, 3);
     if (type === recordTypes.snapshot) {
       // A leader's snapshot replaces a log that lacks its last entry.
@@ -39,7 +39,7 @@ function* recordsIn(files: readonly string[]): Generator<{ type: number; data: U
       const length = bytes.readUInt32LE(at);
       // The rest of the file is allocated but not written.
       if (length === 0) break;
-      const fields = fieldsOf(bytes.subarray(at + 8, at + 8 + length));
+      const fields = decodeProtobufFields(bytes.subarray(at + 8, at + 8 + length));
       if (fields === undefined) return;
       const type = numberIn(fields, 1);
       const data = bytesIn(fields, 3);
@@ -54,7 +54,7 @@ function* recordsIn(files: readonly string[]): Generator<{ type: number; data: U
 type Fields = ReadonlyMap<number, number | Uint8Array>;
 
 /** The varints and byte strings of a protobuf message, by their numbers. Undefined if it has anything else, or ends early. */
-function fieldsOf(bytes: Uint8Array): Fields | undefined {
+function decodeProtobufFields(bytes: Uint8Array): Fields | undefined {
   const fields = new Map<number, number | Uint8Array>();
   let at = 0;
   const varint = (): number => {

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import type { Address, AttemptResult, Json, JsonObject, Operation, System } from '../../../src/core/index.ts';
 import { asyncClient, error, ok, Watcher, type WatchItem } from '../../../src/system/index.ts';
-import { decode, encode, encodeJson, rangeOf } from './values.ts';
+import { decode, encode, encodeJson, prefixRange } from './values.ts';
 
 type Stored = { readonly key: string; readonly value?: string; readonly mod_revision: string };
 
@@ -28,7 +28,7 @@ type Target = Address & {
 
 export const watchClient: System['client'] = asyncClient(({ state = {}, keyPrefix = '' }) => ({
   async open(address) {
-    const target = { ...address, agent: new Agent({ keepAlive: true }), keys: rangeOf(`${keyPrefix}k`) };
+    const target = { ...address, agent: new Agent({ keepAlive: true }), keys: prefixRange(`${keyPrefix}k`) };
     // A failure here is definite, while a write on a connection that was never made would have an unknown outcome.
     await json(await post(target, 'maintenance/status', {}));
     const watcher = new Watcher(async (from, emit, signal) => {

@@ -1,7 +1,7 @@
 import type { Connection } from 'mysql2/promise';
 import type { DirectedPlan, System } from '../../../src/core/index.ts';
 import { defineSystem, error, sqlDatabase } from '../../../src/system/index.ts';
-import { asService, driver, logPatterns, programOf } from '../mariadb/system.ts';
+import { asService, driver, findMariadbProgram, logPatterns } from '../mariadb/system.ts';
 import { defaultConfig, launch, setUp } from './server.ts';
 
 const database = sqlDatabase<Connection>({
@@ -40,7 +40,7 @@ export const galera: System = defineSystem({
   },
   ...asService,
   ports: { client: 3306, peer: 4567, incrementalTransfer: 4568, snapshotTransfer: 4444 },
-  version: (settings) => ({ file: programOf(settings), args: ['--version'] }),
+  version: (settings) => ({ file: findMariadbProgram(settings), args: ['--version'] }),
   user: 'nobody',
   logPatterns,
   setUp,

@@ -51,7 +51,8 @@ export const echoChecker: Checker = {
       counts.wrong += 1;
       const got = type === 'ok' ? `answered ${brief(readableJson(value), VALUE_CHARS_MAX)}` : describeError(error);
       const message = `${node} was asked to echo ${readableJson(invocation.value)}, and ${got}.`;
-      if (findings.length < FINDINGS_MAX) findings.push(findingOf('wrong-echo', 'did not echo a request', message, invocation, completion));
+      if (findings.length < FINDINGS_MAX)
+        findings.push(operationFinding('wrong-echo', 'did not echo a request', message, invocation, completion));
     });
     return {
       history: (event) => operations.add(event),
@@ -84,7 +85,7 @@ export const replies: Checker = {
       if (!error.startsWith(malformedReply)) return;
       malformed += 1;
       const message = `No ${f} got a proper reply. ${node} ${describeError(error)}.`;
-      kind.malformed ??= findingOf('malformed-reply', `sent a malformed reply to ${f}`, message, invocation, completion);
+      kind.malformed ??= operationFinding('malformed-reply', `sent a malformed reply to ${f}`, message, invocation, completion);
     });
     return {
       history: (event) => operations.add(event),
@@ -131,7 +132,7 @@ export const availability: Checker = {
         const [invocation, completion] = first;
         const reason = `${ok} of ${operations} operations succeeded, and ${required === 1 ? 'all' : `a share of ${required}`} must`;
         const message = `${reason}. The first of the others was a ${invocation.f}, for which ${completion.node} ${describeError(completion.error ?? '')}.`;
-        const finding = findingOf('unavailable', 'was not available', message, invocation, completion);
+        const finding = operationFinding('unavailable', 'was not available', message, invocation, completion);
         return { verdict: 'invalid', reason, findings: [finding], ...measured };
       },
     };
@@ -180,7 +181,7 @@ function describeError(error: string): string {
   return error.startsWith(malformedReply) ? `sent a ${error}` : `answered with the error ${error}`;
 }
 
-function findingOf(rule: string, what: string, message: string, invocation: ClientEvent, { index, node }: ClientEvent): Finding {
+function operationFinding(rule: string, what: string, message: string, invocation: ClientEvent, { index, node }: ClientEvent): Finding {
   const events = [invocation.index, index];
   return {
     rule,

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { badInput, messageOf, type NodeId, type TestCommand, type TestContext, type TestPlan, unroll } from '../../../src/core/index.ts';
 import { alternatingFaults } from './nemesis.ts';
-import { commandOf } from './program.ts';
+import { buildLaunchCommand } from './program.ts';
 import { latencyDistributions } from './settings.ts';
 import { writeStoreFiles } from './store.ts';
 import { topologyNames } from './topologies.ts';
@@ -85,9 +85,9 @@ function plan(context: TestContext): TestPlan {
   const options = new Options(context.options);
   const binary = options.text('bin');
   // A program that cannot run is refused before anything starts.
-  commandOf(binary, args, '');
+  buildLaunchCommand(binary, args, '');
   const workload = options.choice('workload', workloadNames);
-  const nodes = nodesOf(options);
+  const nodes = parseNodeOptions(options);
   const latencyMs = options.whole('latency', 0, LATENCY_MAX_MS);
   const timeLimitMs = options.milliseconds('time-limit');
   const ratePerSecond = options.number('rate', 0, RATE_MAX);
@@ -112,7 +112,7 @@ function plan(context: TestContext): TestPlan {
       maxWritesPerKey,
       minOkFraction: availabilityOf(options),
     },
-    workload: workloadOf(workload, options, context, maxWritesPerKey / concurrency),
+    workload: parseWorkloadOptions(workload, options, context, maxWritesPerKey / concurrency),
     load: {
       concurrency,
       ratePerSecond,
@@ -141,7 +141,7 @@ function plan(context: TestContext): TestPlan {
   };
 }
 
-function workloadOf(name: string, options: Options, context: TestContext, writesPerKeyAndClient: number): TestPlan['workload'] {
+function parseWorkloadOptions(name: string, options: Options, context: TestContext, writesPerKeyAndClient: number): TestPlan['workload'] {
   const consistency = context.strongestLevel(options.list('consistency-models'), '--consistency-models');
   const keyCount = options.whole('key-count', 1, KEYS_MAX);
   if (name.startsWith('txn-')) return { name, keyCount, consistency };
@@ -160,7 +160,7 @@ function warnOfIgnored({ options, args, warn }: TestContext): void {
   for (const [flag = ''] of withoutEffect.map((flags) => flags.split(' '))) if (flag.slice(2) in options) warn(`${flag} has no effect`);
 }
 
-function nodesOf(options: Options): NodeId[] {
+function parseNodeOptions(options: Options): NodeId[] {
   if (options.has('node-count')) return Array.from({ length: options.whole('node-count', 1, NODES_MAX) }, (_, i) => `n${i}`);
   const names = [
     ...(options.has('nodes-file') ? namesIn(options.text('nodes-file')) : []),

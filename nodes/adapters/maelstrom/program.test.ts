@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { makeFolder } from '../../../test/e2e/support/test-cli.ts';
-import { commandOf } from './program.ts';
+import { buildLaunchCommand } from './program.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -22,18 +22,18 @@ it.each([
   ['main.go', 'package main\n', 0o644, /is source code/],
   ['node.jar', 'PK', 0o755, /java -jar/],
 ])('explains why %s cannot run', (name, text, mode, message) => {
-  expect(() => commandOf(saved(name, text, mode), [], '/data')).toThrow(message);
+  expect(() => buildLaunchCommand(saved(name, text, mode), [], '/data')).toThrow(message);
 });
 
 it('refuses a folder, a missing file, and a program with its arguments', () => {
-  expect(() => commandOf(folder.path, [], '/data')).toThrow(/is not a file/);
-  expect(() => commandOf('./missing', [], '/data')).toThrow(/does not exist .*build the program first/);
-  expect(() => commandOf('python3 node.py', [], '/data')).toThrow(/Give arguments apart/);
+  expect(() => buildLaunchCommand(folder.path, [], '/data')).toThrow(/is not a file/);
+  expect(() => buildLaunchCommand('./missing', [], '/data')).toThrow(/does not exist .*build the program first/);
+  expect(() => buildLaunchCommand('python3 node.py', [], '/data')).toThrow(/Give arguments apart/);
 });
 
 it('runs a Node script with this Node if the one in its first line is missing', () => {
   const script = saved('echo', '#!/nowhere/node\n');
-  expect(commandOf(script, ['x'], '/data')).toMatchObject({
+  expect(buildLaunchCommand(script, ['x'], '/data')).toMatchObject({
     file: process.execPath,
     args: [script, 'x'],
     env: { FAULTLINE_DATA: '/data' },

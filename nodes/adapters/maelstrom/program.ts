@@ -11,11 +11,11 @@ const compiled = ['.go', '.rs', '.c', '.cc', '.cpp', '.java', '.kt', '.cs', '.zi
 const HEAD_BYTES = 256;
 
 /** Throws bad input with the remedy if the program cannot run. */
-export function commandOf(binary: string, args: readonly string[], dataFolder: string): LaunchCommand {
+export function buildLaunchCommand(binary: string, args: readonly string[], dataFolder: string): LaunchCommand {
   const file = findProgram(binary);
   const env: Record<string, string> = { FAULTLINE_DATA: dataFolder };
   for (const [name, value] of Object.entries(process.env)) if (value !== undefined && runtimeVariables.test(name)) env[name] = value;
-  const [interpreter, ...options] = interpreterOf(binary, file);
+  const [interpreter, ...options] = readShebangCommand(binary, file);
   if (!isExecutable(file)) refuse(binary, `is not executable. Run: chmod +x ${binary}`);
   // The simulation recognizes a Node script by this form.
   if (interpreter !== undefined && basename(interpreter) === 'node') return { file: interpreter, args: [...options, file, ...args], env };
@@ -30,14 +30,14 @@ function findProgram(binary: string): string {
     return refuse(binary, `does not exist (${resolve(binary)}). ${hint}`);
   }
   if (!statSync(file).isFile()) refuse(binary, 'is not a file. Name the executable file itself.');
-  if (compiled.includes(extname(file)) && !headOf(file).startsWith('#!'))
+  if (compiled.includes(extname(file)) && !readFileHead(file).startsWith('#!'))
     refuse(binary, 'is source code. Compile it, and name the executable file.');
   return file;
 }
 
 /** The command in the `#!` line of a script; empty for a compiled program. */
-function interpreterOf(binary: string, file: string): string[] {
-  const head = headOf(file);
+function readShebangCommand(binary: string, file: string): string[] {
+  const head = readFileHead(file);
   if (head.startsWith('\uFEFF#!')) refuse(binary, 'begins with a byte order mark, which hides its #! line. Save it as UTF-8 without BOM.');
   if (extname(file) === '.jar' && !head.startsWith('#!'))
     refuse(binary, 'is an archive. Name a script that runs it: #!/bin/sh, then exec java -jar with its full path.');
@@ -60,7 +60,7 @@ function interpreterOf(binary: string, file: string): string[] {
   return refuse(binary, `needs "${interpreter}", which does not exist. Install it, or ${change}`);
 }
 
-function headOf(file: string): string {
+function readFileHead(file: string): string {
   const fd = orUndefined(() => openSync(file, 'r'));
   if (fd === undefined) return '';
   try {

@@ -20,7 +20,7 @@ import {
 import { type Envelope, quoted, readEnvelope } from './envelope.ts';
 import { parseKept, stringifyKept } from './exact-json.ts';
 import { openServices, type Service } from './services.ts';
-import { type MaelstromSettings, settingsOf } from './settings.ts';
+import { type MaelstromSettings, parseMaelstromSettings } from './settings.ts';
 
 const INIT_CLIENT = 'c0';
 const STATE_KEY = 'maelstrom';
@@ -84,7 +84,7 @@ export class MaelstromProtocol implements StdioProtocol {
   constructor(network: StdioNetwork, setUpRequests: SetUpRequests) {
     this.#setUpRequests = setUpRequests;
     this.network = network;
-    this.#settings = settingsOf(network.config);
+    this.#settings = parseMaelstromSettings(network.config);
     this.#services = openServices(network.seed);
     this.#servers = new Set([...network.nodes, ...this.#services.keys()]);
     this.#latencies = new DrawSequence(network.seed, 'latency');
@@ -111,7 +111,7 @@ export class MaelstromProtocol implements StdioProtocol {
     const message = {
       from: node,
       to: dest,
-      type: typeOf(body),
+      type: messageType(body),
       fields: body,
       line: this.#withId(line, envelope),
       isOfClient,
@@ -169,7 +169,7 @@ export class MaelstromProtocol implements StdioProtocol {
   #compose(from: string, to: string, body: JsonObject): Message {
     this.#lastId += 1;
     const line = stringifyKept({ id: this.#lastId, src: from, dest: to, body });
-    return { from, to, type: typeOf(body), fields: body, line, isOfClient: isClient(from) || isClient(to), latencyMs: 0 };
+    return { from, to, type: messageType(body), fields: body, line, isOfClient: isClient(from) || isClient(to), latencyMs: 0 };
   }
 
   #send(message: Message): void {
@@ -279,7 +279,7 @@ export class MaelstromProtocol implements StdioProtocol {
   }
 }
 
-function typeOf({ type }: JsonObject): string {
+function messageType({ type }: JsonObject): string {
   return typeof type === 'string' ? type : 'message';
 }
 

@@ -15,8 +15,8 @@ const LWW_REPLICAS = 2;
 export function openServices(seed: number): ReadonlyMap<string, Service> {
   return new Map([
     ['lin-kv', linearizableStore()],
-    ['seq-kv', sequentialStore(drawsOf(seed, 'seq-kv'))],
-    ['lww-kv', lastWriteWinsStore(drawsOf(seed, 'lww-kv'))],
+    ['seq-kv', sequentialStore(createServiceDraw(seed, 'seq-kv'))],
+    ['lww-kv', lastWriteWinsStore(createServiceDraw(seed, 'lww-kv'))],
     ['lin-tso', timestampOracle()],
   ]);
 }
@@ -24,7 +24,7 @@ export function openServices(seed: number): ReadonlyMap<string, Service> {
 /** Returns an integer from 0 to `count - 1`. */
 type Draw = (count: number) => number;
 
-function drawsOf(seed: number, service: string): Draw {
+function createServiceDraw(seed: number, service: string): Draw {
   const draws = new DrawSequence(seed, 'service', service);
   let ordinal = 0;
   return (count) => {
@@ -52,14 +52,14 @@ function execute(body: JsonObject, current: Json | undefined, mayCreate = true):
   return { reply: failure(22, `current value ${stringifyKept(current)} is not ${stringifyKept(from)}`) };
 }
 
-function keyOf(body: JsonObject): string {
+function canonicalBodyKey(body: JsonObject): string {
   return canonical(body['key'] ?? null);
 }
 
 function linearizableStore(): Service {
   const values = new Map<string, Json>();
   return (_caller, body) => {
-    const key = keyOf(body);
+    const key = canonicalBodyKey(body);
     const { reply, written } = execute(body, values.get(key));
     if (written !== undefined) values.set(key, written);
     return reply;
@@ -77,7 +77,7 @@ function sequentialStore(draw: Draw): Service {
   const seen = new Map<string, number>();
   let newest = 0;
   return (caller, body) => {
-    const key = keyOf(body);
+    const key = canonicalBodyKey(body);
     const oldest = Math.max(seen.get(caller) ?? 0, newest - undo.length);
     const state = oldest + draw(newest - oldest + 1);
     const change = undo.slice(undo.length - (newest - state)).find((each) => each.key === key);
@@ -101,7 +101,7 @@ function lastWriteWinsStore(draw: Draw): Service {
   const replicas = new Map<number, Map<string, Json>>();
   return (_caller, body) => {
     const values = getOrInsert(replicas, draw(LWW_REPLICAS), () => new Map());
-    const key = keyOf(body);
+    const key = canonicalBodyKey(body);
     const { reply, written } = execute(body, values.get(key), false);
     if (written !== undefined) values.set(key, written);
     return reply;

@@ -24,7 +24,7 @@ export const defaultSettings: MaelstromSettings = {
 };
 
 /** Throws bad input for a setting that cannot be used. */
-export function settingsOf(config: JsonObject): MaelstromSettings {
+export function parseMaelstromSettings(config: JsonObject): MaelstromSettings {
   const settings = { ...defaultSettings, ...config };
   const refuse = (name: keyof MaelstromSettings, expected: string): never => {
     throw badInput('bad-setting', `${name}: expected ${expected}, got ${JSON.stringify(settings[name])}`);

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import {
   type CheckerResult,
   type ClientEvent,
+  decodeInteger,
   defined,
   edn,
   ednKeyword,
   getOrInsert,
   type HistoryEvent,
-  integerOf,
   isClientEvent,
   isJsonObject,
   type Json,
@@ -48,10 +48,10 @@ function resultsOf(run: RecordedTest): Results {
   const { net, replies, availability, crashes, liveness, vacuity } = results;
   const own = run.plan.checkers.find((name) => !commonCheckers.includes(name)) ?? '';
   return {
-    stats: { 'valid?': validity(replies), ...statsOf(run.history()) },
+    stats: { 'valid?': validity(replies), ...countCompletions(run.history()) },
     availability: { 'valid?': validity(availability), ...defined({ 'ok-fraction': availability?.figures?.['okFraction'] }) },
     net: { ...netOf(net), 'valid?': validity(net) },
-    workload: { ...explained(results[own]), ...workloadOf(results[own]) },
+    workload: { ...explained(results[own]), ...jepsenWorkloadResults(results[own]) },
     crashes: explained(crashes),
     liveness: explained(liveness),
     vacuity: explained(vacuity),
@@ -68,7 +68,7 @@ function explained(result: CheckerResult | undefined): Results {
   return { 'valid?': validity(result), ...defined({ reason: result?.reason }), ...(errors.length === 0 ? {} : { errors }) };
 }
 
-function statsOf(history: Iterable<HistoryEvent>): Results {
+function countCompletions(history: Iterable<HistoryEvent>): Results {
   const none = () => ({ count: 0, 'ok-count': 0, 'fail-count': 0, 'info-count': 0 });
   const all = none();
   const byName = new Map<string, ReturnType<typeof none>>();
@@ -95,7 +95,7 @@ function netOf(net: CheckerResult | undefined): Results {
 }
 
 /** The checkers of sets, counters, ids and logs name their data as Jepsen does, but in camel case. */
-function workloadOf(result: CheckerResult | undefined): Results {
+function jepsenWorkloadResults(result: CheckerResult | undefined): Results {
   const { summary: _summary, keys: _keys, keysOmitted: _keysOmitted, ...data }: JsonObject = isJsonObject(result?.data) ? result.data : {};
   const byQuantile = (latencies: JsonObject) =>
     new Map(
@@ -124,7 +124,7 @@ function formatMap(results: Results, column: number): string {
 }
 
 function exactEdn(value: Json): string {
-  return edn(value, (text) => integerOf(text)?.toString());
+  return edn(value, (text) => decodeInteger(text)?.toString());
 }
 
 function writeHistory({ dir, plan, history }: RecordedTest): void {

@@ -5,9 +5,9 @@ import { maelstromClient } from './client.ts';
 import { test } from './command.ts';
 import { errors } from './errors.ts';
 import { net } from './net.ts';
-import { commandOf } from './program.ts';
+import { buildLaunchCommand } from './program.ts';
 import { MaelstromProtocol } from './protocol.ts';
-import { defaultSettings, settingsOf } from './settings.ts';
+import { defaultSettings, parseMaelstromSettings } from './settings.ts';
 import { noteOn } from './stricter-rules.ts';
 import { setUpRequests, workloadNames } from './wire.ts';
 import { workloadDefaults } from './workload-settings.ts';
@@ -18,7 +18,7 @@ export const maelstrom: System = defineSystem({
   name: 'maelstrom',
   description: "Your program, if it speaks Maelstrom's protocol: JSON lines on standard input and output.",
   config: { ...defaultSettings, ...workloadDefaults },
-  launch: ({ config, args, dataFolder }) => commandOf(settingsOf(config).binary, args, dataFolder),
+  launch: ({ config, args, dataFolder }) => buildLaunchCommand(parseMaelstromSettings(config).binary, args, dataFolder),
   stdio: (network) => new MaelstromProtocol(network, setUpRequests),
   traced: true,
   epochName: 'term',

@@ -3,7 +3,7 @@ import {
   type AttemptResult,
   badInput,
   brief,
-  integerOf,
+  decodeInteger,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -37,7 +37,7 @@ interface Answer {
 }
 
 const anything = (field: string): Answer => ({ field, expected: 'any value', read: (value) => value });
-const list = (field: string): Answer => ({ field, expected: 'a list', read: listOf });
+const list = (field: string): Answer => ({ field, expected: 'a list', read: parseNullableList });
 
 const counter: Readonly<Record<string, Exchange>> = {
   add: { request: ({ value }) => ({ type: 'add', delta: value }) },
@@ -69,7 +69,7 @@ const exchanges: Readonly<Record<string, Readonly<Record<string, Exchange>>>> = 
       ifAbsent: { type: 'error', error: 'precondition-failed', seen: null },
     },
   },
-  'txn-list-append': { txn: transaction('a list or null', (read) => (listOf(read) === undefined ? undefined : read)) },
+  'txn-list-append': { txn: transaction('a list or null', (read) => (parseNullableList(read) === undefined ? undefined : read)) },
   // Nobody writes 0. Many nodes answer it for an absent key, as Go's maps do, and Maelstrom lets that pass.
   'txn-rw-register': { txn: transaction('its value or null', (read) => (read === 0 ? null : read)) },
   kafka: {
@@ -145,7 +145,7 @@ function transaction(expectedRead: string, valueRead: (value: Json) => Json | un
       field: 'txn',
       expected: `the steps of the request in their order, each read with ${expectedRead}`,
       read(steps, { value }) {
-        if (!Array.isArray(steps) || steps.length !== listOf(value)?.length) return undefined;
+        if (!Array.isArray(steps) || steps.length !== parseNullableList(value)?.length) return undefined;
         const all = steps.map((step, i) => completed(step, itemOf(value, i)));
         return all.every((step) => step !== undefined) ? all : undefined;
       },
@@ -156,21 +156,21 @@ function transaction(expectedRead: string, valueRead: (value: Json) => Json | un
 function readPolled(msgs: Json): Json | undefined {
   if (!isJsonObject(msgs)) return undefined;
   const isRecord = (record: Json): boolean => Array.isArray(record) && record.length === 2 && isInteger(record[0]);
-  if (!Object.values(msgs).every((records) => listOf(records)?.every(isRecord) === true)) return undefined;
+  if (!Object.values(msgs).every((records) => parseNullableList(records)?.every(isRecord) === true)) return undefined;
   return [['poll', Object.fromEntries(Object.entries(msgs).map(([key, records]) => [key, records ?? []]))]];
 }
 
 /** Maelstrom takes null for an empty list, which is how Go encodes a nil slice. */
-function listOf(value: Json): readonly Json[] | undefined {
+function parseNullableList(value: Json): readonly Json[] | undefined {
   if (value === null) return [];
   return Array.isArray(value) ? value : undefined;
 }
 
 function isInteger(value: Json): boolean {
-  return integerOf(value) !== undefined;
+  return decodeInteger(value) !== undefined;
 }
 
 /** The item at this path in nested lists. */
 function itemOf(value: Json, ...path: readonly number[]): Json {
-  return path.reduce((within: Json, index) => listOf(within)?.[index] ?? null, value);
+  return path.reduce((within: Json, index) => parseNullableList(within)?.[index] ?? null, value);
 }

@@ -62,7 +62,8 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
           commits.observe(sql, rows);
           return resultSetsOf(rows, fields);
         } catch (error) {
-          if (refusalOf(error) !== undefined) isUndone = await commits.rollBack(connection, sql, isConflict(error)).catch(() => false);
+          if (classifyRefusal(error) !== undefined)
+            isUndone = await commits.rollBack(connection, sql, isConflict(error)).catch(() => false);
           throw error;
         }
       }
@@ -80,14 +81,14 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
         },
         // The setting is a number before MariaDB 12, and a name since.
         isPrimary: async () => [0, 'OFF'].includes(Object((await connection.query('select @@read_only as setting'))[0])[0].setting),
-        meaningOf: (error) => (isUndone ? refusalOf(error) : 'rejected-midway'),
+        meaningOf: (error) => (isUndone ? classifyRefusal(error) : 'rejected-midway'),
         close: () => connection.destroy(),
       };
     },
   },
 };
 
-function refusalOf(error: unknown): 'not-leader' | 'rolled-back' | undefined {
+function classifyRefusal(error: unknown): 'not-leader' | 'rolled-back' | undefined {
   const { errno, sqlState } = Object(error);
   // An ambiguous column is a mistake, but has the SQLSTATE of a violated constraint.
   if (errno === 1052) return undefined;
@@ -123,7 +124,7 @@ function resultSetsOf(results: unknown, fields: readonly (FieldPacket | FieldPac
     const columns = fields[i];
     if (!Array.isArray(columns)) return [];
     const names = columns.map(({ name }) => name);
-    const cells = rows.map((row) => row.map((cell, column) => cellOf(cell, columns[column])));
+    const cells = rows.map((row) => row.map((cell, column) => decodeCell(cell, columns[column])));
     return [Object.assign(namedRows(names, cells), { isFromTable: columns.some(({ table }) => table !== '') })];
   });
 }
@@ -137,7 +138,7 @@ const JSON_TYPE = 245;
 /** The server prints this many digits of a FLOAT, but sends all its bits for a statement with parameters. */
 const FLOAT_DIGITS = 6;
 
-function cellOf(cell: unknown, column: FieldPacket | undefined): Json {
+function decodeCell(cell: unknown, column: FieldPacket | undefined): Json {
   const type = column?.columnType;
   const json = typeof cell === 'string' && (type === JSON_TYPE || column?.extendedFormat === 'json') ? parseJsonUnrounded(cell) : undefined;
   if (json !== undefined) return json;

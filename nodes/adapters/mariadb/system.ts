@@ -79,13 +79,13 @@ export const mariadb: System = defineSystem({
   },
   ...asService,
   maxNodes: 1,
-  version: (settings) => ({ file: programOf(settings), args: ['--version'] }),
+  version: (settings) => ({ file: findMariadbProgram(settings), args: ['--version'] }),
   // MariaDB refuses to run as root.
   user: 'nobody',
   setUp,
   launch: (launch) => ({
-    file: programOf(launch.config),
-    args: argumentsOf(launch),
+    file: findMariadbProgram(launch.config),
+    args: mariadbArguments(launch),
     listens: { client: launch.ports.client, peer: launch.ports.client },
   }),
   defaultFaults: ['kill', 'pause', 'power-cut'],
@@ -99,8 +99,8 @@ export async function setUp(launch: Configured<NodeLaunch, MariadbConfig>, clust
   // A database is a folder.
   await cluster.run(node, { file: 'mkdir', args: ['-p', join(dataFolder, 'mariadb', 'faultline')] });
   // InnoDB can recover its files only after it has once closed them in order.
-  const file = programOf(config);
-  const args = [...argumentsOf(launch), '--bootstrap'];
+  const file = findMariadbProgram(config);
+  const args = [...mariadbArguments(launch), '--bootstrap'];
   const tables = otherPorts === undefined ? undefined : systemTablesOf(file);
   const withTables = `{ echo 'create database if not exists mysql;'; echo 'use mysql;'; cat "$0"; } | "$@"`;
   await cluster.run(node, tables === undefined ? { file, args } : { file: 'sh', args: ['-c', withTables, tables, file, ...args] });
@@ -113,7 +113,7 @@ function systemTablesOf(program: string): string | undefined {
   return ['mariadb', 'mysql', '.'].flatMap((folder) => files.map((file) => join(share, folder, file))).find(existsSync);
 }
 
-export function argumentsOf({ ports, dataFolder, config, args }: Configured<NodeLaunch, MariadbConfig>): string[] {
+export function mariadbArguments({ ports, dataFolder, config, args }: Configured<NodeLaunch, MariadbConfig>): string[] {
   return [
     '--no-defaults',
     `--datadir=${join(dataFolder, 'mariadb')}`,
@@ -138,7 +138,7 @@ export function argumentsOf({ ports, dataFolder, config, args }: Configured<Node
 }
 
 /** Distributions install the server in a folder that only root has in its PATH. */
-export function programOf({ binary }: MariadbConfig): string {
+export function findMariadbProgram({ binary }: MariadbConfig): string {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/usr/libexec'];
   const found = (binary.includes('/') ? [binary] : folders.map((folder) => join(folder, binary))).find(existsSync);
   if (found !== undefined) return found;

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Db } from 'mongodb';
 import { type ControlledCluster, type Json, messageOf, type NodeId, type RunState, type ServiceFault } from '../../../src/core/index.ts';
 import { isOutage, onServer, port } from './driver.ts';
-import { type Member, nodeOf, storedMembers } from './status.ts';
+import { type Member, memberNode, storedMembers } from './status.ts';
 
 /** A change waits this long for a majority. Afterwards it may still take effect. */
 const CHANGE_MS = 3000;
@@ -61,8 +61,8 @@ async function remove(cluster: ControlledCluster, { mustEmpty }: { readonly must
   const [target = ''] = cluster.targets;
   cluster.state['mustEmptyMember'] = mustEmpty;
   // A primary cannot remove itself.
-  const primary = primaryOf(cluster) === target ? await stepDown(cluster, target) : primaryOf(cluster);
-  const version = await reconfigure(primary, cluster.state, (members) => members.filter((member) => nodeOf(member) !== target));
+  const primary = requirePrimary(cluster) === target ? await stepDown(cluster, target) : requirePrimary(cluster);
+  const version = await reconfigure(primary, cluster.state, (members) => members.filter((member) => memberNode(member) !== target));
   return { removed: target, version };
 }
 
@@ -74,7 +74,7 @@ async function stepDown({ state, signal }: ControlledCluster, node: NodeId): Pro
   for (let waitedMs = 0; waitedMs < SUCCESSOR_MS; waitedMs += POLL_MS) {
     await delay(POLL_MS, undefined, { signal });
     const { primary: host } = await hello(node);
-    const successor = host === undefined ? node : nodeOf({ host });
+    const successor = host === undefined ? node : memberNode({ host });
     if (successor !== node && (await hello(successor))['isWritablePrimary'] === true) return successor;
   }
   throw refusal(`${node} has stepped down, but has no successor yet`);
@@ -84,8 +84,8 @@ async function stepDown({ state, signal }: ControlledCluster, node: NodeId): Pro
 async function addAgain(cluster: ControlledCluster): Promise<Json> {
   const { state } = cluster;
   const [target = ''] = cluster.targets;
-  const isTarget = (member: Member): boolean => nodeOf(member) === target;
-  const stored = (await request(primaryOf(cluster), state, storedMembers)).find(isTarget);
+  const isTarget = (member: Member): boolean => memberNode(member) === target;
+  const stored = (await request(requirePrimary(cluster), state, storedMembers)).find(isTarget);
   if (stored?.newlyAdded === true) throw refusal(`${target} does not vote yet`);
   if (stored === undefined && state['mustEmptyMember'] === true) await cluster.rebuild(target);
   // From here on, the target may become a voter at any time.
@@ -93,7 +93,7 @@ async function addAgain(cluster: ControlledCluster): Promise<Json> {
   await cluster.start(target);
 
   // Even if the target is still a member, a new version is needed: it overrules a removal whose outcome is unknown.
-  const version = await reconfigure(primaryOf(cluster), state, (members, next) => {
+  const version = await reconfigure(requirePrimary(cluster), state, (members, next) => {
     if (members.some(isTarget)) return members;
     // With an id that is used again, others could credit an emptied member with the writes that it had before.
     return [...members, { _id: cluster.nodes.length + next, host: `${target}:${port}` }];
@@ -112,7 +112,7 @@ function reconfigure(primary: NodeId, state: RunState, change: (members: Member[
   });
 }
 
-function primaryOf(cluster: ControlledCluster): NodeId {
+function requirePrimary(cluster: ControlledCluster): NodeId {
   const primary = cluster.leader?.();
   if (primary === undefined) throw refusal('there is no primary');
   return primary;

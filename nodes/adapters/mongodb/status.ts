@@ -17,11 +17,11 @@ const rolesOutside: Readonly<Record<string, string>> = { InvalidReplicaSetConfig
 /** `dbHash` would lock the database: it would wait for open transactions, and abort new ones meanwhile. */
 const checksum = [{ $group: { _id: null, sum: { $sum: { $mod: [{ $toHashedIndexKey: '$$ROOT' }, 2 ** 31 - 1] } } } }];
 
-export async function statusOf(database: Db): Promise<Json> {
-  const { role, term } = await roleOf(database);
+export async function fetchMemberStatus(database: Db): Promise<Json> {
+  const { role, term } = await fetchRoleAndTerm(database);
   if (role !== 'primary' && role !== 'secondary') return { role, term, data: null };
   try {
-    const voters = (await storedMembers(database)).filter(({ newlyAdded }) => newlyAdded !== true).map(nodeOf);
+    const voters = (await storedMembers(database)).filter(({ newlyAdded }) => newlyAdded !== true).map(memberNode);
     const [total] = await database.collection(collectionName).aggregate(checksum).toArray();
     return { role, term, voters, data: String(total?.['sum'] ?? 0) };
   } catch (cause) {
@@ -31,7 +31,7 @@ export async function statusOf(database: Db): Promise<Json> {
   }
 }
 
-async function roleOf(database: Db): Promise<{ readonly role: string; readonly term: number | null }> {
+async function fetchRoleAndTerm(database: Db): Promise<{ readonly role: string; readonly term: number | null }> {
   try {
     const { members, term } = await database.admin().replSetGetStatus();
     const { stateStr } = members.find(({ self }: Document) => self);
@@ -49,7 +49,7 @@ export async function storedMembers({ client }: Db): Promise<readonly Member[]> 
   return config?.['members'] ?? [];
 }
 
-export function nodeOf({ host }: Pick<Member, 'host'>): NodeId {
+export function memberNode({ host }: Pick<Member, 'host'>): NodeId {
   return host.slice(0, host.lastIndexOf(':'));
 }
 

@@ -5,7 +5,7 @@ import { client } from './client.ts';
 import { collectionName, databaseName, driverFor, onServer, port, replicaSet } from './driver.ts';
 import { checkpoint, memberRemoval, memberReplacement } from './faults.ts';
 import { defaultConfig, drawSettings, launch } from './server.ts';
-import { converged, readStatus, statusOf } from './status.ts';
+import { converged, fetchMemberStatus, readStatus } from './status.ts';
 
 const RETRY_MS = 100;
 
@@ -40,7 +40,7 @@ export const mongodb: System = defineSystem({
   launch,
   ready: ({ node, state = {} }) => onServer(node, state, async (database) => (await database.command({ ping: 1 }))['ok'] === 1),
   bootstrap,
-  status: ({ node, state = {} }) => onServer(node, state, statusOf),
+  status: ({ node, state = {} }) => onServer(node, state, fetchMemberStatus),
   converged,
   epochName: 'term',
   readStatus,

@@ -18,7 +18,7 @@ export const watchClient: System['client'] = asyncClient(({ nodes, state = {} })
       if (state['hasBucket'] !== true)
         await manager.streams.add({ name: stream, subjects: [`${prefix}*`], num_replicas: replicaCount(nodes) });
       state['hasBucket'] = true;
-      return { nats, manager, watcher: new Watcher(consumerOf(nats, manager)) };
+      return { nats, manager, watcher: new Watcher(createPushConsumer(nats, manager)) };
     } catch (cause) {
       await nats.close();
       throw cause;
@@ -50,7 +50,7 @@ async function publish(manager: JetStreamManager, subject: string, data: string)
  * A push consumer without acknowledgements. NATS may lose a message on its way, or the consumer with its server. So a gap in the consumer's
  * own numbering, or silence, breaks the stream, as it does for the ordered consumers of NATS's libraries.
  */
-function consumerOf(nats: NatsConnection, manager: JetStreamManager): OpenStream {
+function createPushConsumer(nats: NatsConnection, manager: JetStreamManager): OpenStream {
   return async (from, emit, signal) => {
     const inbox = `_INBOX.${crypto.randomUUID()}`;
     const silence = setTimeout(() => emit(new Error('the consumer is silent')), 3 * HEARTBEAT_MS);

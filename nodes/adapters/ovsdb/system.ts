@@ -64,7 +64,7 @@ export const ovsdb: System = defineSystem({
     const { node, peers, ports, sidecars, dataFolder, args } = start;
     const peer = sidecars['relay']?.port ?? ports.peer;
     const relayed = [
-      ...Object.entries(peers).map(([other, address]) => [socketOf(other), addressOf(address)]),
+      ...Object.entries(peers).map(([other, address]) => [socketOf(other), parseHostAndPort(address)]),
       [{ host: '127.0.0.1', port: peer }, socketOf(node)],
       [{ host: '127.0.0.1', port: ports.status }, controlSocket],
     ];
@@ -172,7 +172,7 @@ function socketOf(node: NodeId): string {
   return `${node}.sock`;
 }
 
-function addressOf(address: string): Address {
+function parseHostAndPort(address: string): Address {
   const [host = '', port] = address.split(':');
   return { host, port: Number(port) };
 }

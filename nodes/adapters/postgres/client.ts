@@ -17,7 +17,7 @@ import { disconnect, logIn } from './driver.ts';
 import { attachedLogin, localLogin } from './login.ts';
 
 /** The statements that create the tables. `sqlDatabase` adds the prefix to the name of its own table. */
-export function schemaOf(keyPrefix = ''): string[] {
+export function schemaStatements(keyPrefix = ''): string[] {
   return [
     `create table ${keyPrefix}kv (key text primary key, value text not null)`,
     `create table ${keyPrefix}boots (started timestamptz primary key)`,
@@ -73,7 +73,11 @@ export function attachedDatabase(keyPrefix: string, hosts: Readonly<Record<NodeI
   const { postgresql } = sqlDialects;
   return sqlDatabase<Session>({
     ...options,
-    dialect: { ...postgresql, create: schemaOf(keyPrefix).join('; '), begin: (level) => [...postgresql.begin(level), limitLockWaits] },
+    dialect: {
+      ...postgresql,
+      create: schemaStatements(keyPrefix).join('; '),
+      begin: (level) => [...postgresql.begin(level), limitLockWaits],
+    },
     async open(address, node) {
       return { driver: await connect(address, attachedLogin(hosts[node] ?? address.host)), keyPrefix, isPrimary: false };
     },

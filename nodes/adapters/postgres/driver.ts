@@ -38,7 +38,7 @@ export const driver: Driver = {
   async open(connectionString) {
     const { default: library } = await import('pg');
     const parseArray: ParseArray = library.types.getTypeParser(TEXT_ARRAY as number);
-    const types = { getTypeParser: (type: number) => parserOf(type, parseArray) };
+    const types = { getTypeParser: (type: number) => chooseTypeParser(type, parseArray) };
     const client = new library.Client({ connectionString, ssl: false, types });
     // PGOPTIONS of the user's shell could change the isolation level. The library has no setting for none, and poolers refuse any other.
     if (!/[?&]options=/.test(connectionString)) Reflect.get(client, 'connectionParameters').options = undefined;
@@ -140,7 +140,7 @@ const parsers: Readonly<Record<string, readonly [type: number, array: number, pa
   uuid: [2950, 2951, String],
 };
 
-function parserOf(wanted: number, parseArray: ParseArray): Parse {
+function chooseTypeParser(wanted: number, parseArray: ParseArray): Parse {
   const [, array, parse = String] = Object.values(parsers).find(([type, itsArray]) => wanted === type || wanted === itsArray) ?? [];
   const typed = (elements: Elements): Json =>
     elements.map((each) => (each === null ? null : typeof each === 'string' ? parse(each) : typed(each)));

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ControlledCluster, Json, JsonObject, NodeId, ServiceFault } from '../../../src/core/index.ts';
 import { ask } from './client.ts';
-import { primaryOf, RETRY_MS, WAL_SEGMENT_MIB } from './server.ts';
+import { designatedPrimary, RETRY_MS, WAL_SEGMENT_MIB } from './server.ts';
 
 export const failover: ServiceFault = {
   description:
@@ -20,11 +20,12 @@ export const failover: ServiceFault = {
 async function failOverAlone(cluster: ControlledCluster): Promise<Json> {
   const { state, targets } = cluster;
   if (state['isFailingOver'] === true) throw refusal('another failover is in progress');
-  if (!targets.includes(primaryOf(cluster))) throw refusal(`the primary is ${primaryOf(cluster)}, not ${targets.join(' or ')}`);
+  if (!targets.includes(designatedPrimary(cluster)))
+    throw refusal(`the primary is ${designatedPrimary(cluster)}, not ${targets.join(' or ')}`);
   if (cluster.nodes.length === 1) throw refusal('there is no standby');
   state['isFailingOver'] = true;
   try {
-    return await failOver(cluster, primaryOf(cluster));
+    return await failOver(cluster, designatedPrimary(cluster));
   } finally {
     state['isFailingOver'] = false;
   }

@@ -31,7 +31,7 @@ const knownTexts = new Map<string, string>();
 /** The text of a statement, with `$1` or `$1::int4` for each value. */
 export async function withParameters(client: Client, statement: Statement, isInTransaction: boolean): Promise<string> {
   const { words, values } = statement;
-  const plain = textOf(words, []);
+  const plain = formatParameterizedSql(words, []);
   if (!values.some((value) => typeof value === 'number')) return plain;
   const key = JSON.stringify([client.host, client.port, client.database, plain, values.map(typeOfLiteral)]);
   const known = knownTexts.get(key);
@@ -46,13 +46,13 @@ export async function withParameters(client: Client, statement: Statement, isInT
   });
   if (isInTransaction) await client.query('release faultline_types');
   if (types === undefined) return plain;
-  const text = textOf(words, types);
+  const text = formatParameterizedSql(words, types);
   if (knownTexts.size >= STATEMENTS_MAX) knownTexts.clear();
   knownTexts.set(key, text);
   return text;
 }
 
-function textOf([first = '', ...words]: readonly string[], types: readonly Type[]): string {
+function formatParameterizedSql([first = '', ...words]: readonly string[], types: readonly Type[]): string {
   const castOf = (type: Type = 'inferred'): string => (type === 'inferred' ? '' : `::${type}`);
   return first + words.map((word, i) => `$${i + 1}${castOf(types[i])}${word}`).join('');
 }

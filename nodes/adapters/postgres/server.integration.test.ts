@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { orUndefined } from '../../../src/core/index.ts';
 import { hasProgram } from '../../test-programs.ts';
-import { defaultConfig, launch, programOf } from './server.ts';
+import { defaultConfig, findPostgresProgram, launch } from './server.ts';
 
-it.runIf(hasProgram(orUndefined(() => programOf(defaultConfig, 'postgres')) ?? 'postgres')).each([
+it.runIf(hasProgram(orUndefined(() => findPostgresProgram(defaultConfig, 'postgres')) ?? 'postgres')).each([
   ['', false],
   ['\0\0\0\0', false],
   ['4711\n/data\n', true],

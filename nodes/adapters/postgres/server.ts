@@ -49,21 +49,21 @@ export const superuser = 'postgres';
 const env = { LC_ALL: 'C' };
 
 /** The node that is the primary, or that a failover has chosen to become it. */
-export function primaryOf({ state, nodes }: RunningCluster): NodeId {
+export function designatedPrimary({ state, nodes }: RunningCluster): NodeId {
   return String(state['primary'] ?? nodes[0]);
 }
 
 /** The first primary creates the database. Every other node copies it from the primary, and so does a primary that was replaced. */
 export async function setUp({ node, peers, dataFolder, config }: Launch, cluster: RunningCluster): Promise<void> {
   const run = (tool: string, args: readonly string[]): Promise<string> =>
-    cluster.run(node, { file: programOf(config, tool), args: ['--pgdata', directoryIn(dataFolder), '--no-sync', ...args], env });
-  if (node === primaryOf(cluster)) {
+    cluster.run(node, { file: findPostgresProgram(config, tool), args: ['--pgdata', directoryIn(dataFolder), '--no-sync', ...args], env });
+  if (node === designatedPrimary(cluster)) {
     const segments = ['--wal-segsize', String(WAL_SEGMENT_MIB)];
     await run('initdb', ['--username', superuser, '--auth', 'trust', '--no-locale', '--encoding', 'UTF8', ...segments]);
     return;
   }
   for (;;) {
-    const primary = primaryOf(cluster);
+    const primary = designatedPrimary(cluster);
     await cluster.whenUp(primary);
     try {
       const source = connectionString(node, [peers[primary] ?? '']);
@@ -104,7 +104,7 @@ export function launch({ node, peers, ports, dataFolder, config, args }: Launch)
     wal_retrieve_retry_interval: `${RETRY_MS}ms`,
   };
   return {
-    file: programOf(config, 'postgres'),
+    file: findPostgresProgram(config, 'postgres'),
     args: ['-D', directoryIn(dataFolder), ...Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]), ...args],
     env,
     listens: { client: ports.client, peer: ports.client },
@@ -127,7 +127,7 @@ function connectionString(node: NodeId, addresses: readonly string[]): string {
 }
 
 /** The path of `postgres`, or of a tool beside it. Debian and Red Hat keep them outside PATH, in a folder for each major version. */
-export function programOf({ binary }: PostgresConfig, tool: string): string {
+export function findPostgresProgram({ binary }: PostgresConfig, tool: string): string {
   const folders = [
     ...(process.env['PATH'] ?? '').split(delimiter),
     ...versionFolders('/usr/lib/postgresql', ''),

@@ -1,11 +1,11 @@
 import { badInput, type Client, type ClientContext, isJsonObject, type Json, type System } from '../../../src/core/index.ts';
 import { defineSystem, type ProbeFunction, sameStatus } from '../../../src/system/index.ts';
-import { ask, attachedDatabase, database, schemaOf } from './client.ts';
+import { ask, attachedDatabase, database, schemaStatements } from './client.ts';
 import { driver, url } from './driver.ts';
 import { failover } from './failover.ts';
 import { attachedLogin, localLogin } from './login.ts';
 import { plans } from './plans.ts';
-import { defaultConfig, launch, primaryOf, programOf, setUp } from './server.ts';
+import { defaultConfig, designatedPrimary, findPostgresProgram, launch, setUp } from './server.ts';
 
 /**
  * An unmodified PostgreSQL (12 or newer). The first node begins as the primary, and the others are its streaming standbys. PostgreSQL never
@@ -21,7 +21,7 @@ export const postgres: System = defineSystem({
     if (level !== 'serializable' || !settings.readsFromStandbys) return level;
     throw badInput('bad-config', 'isolation: expected at most repeatable-read with readsFromStandbys, since standbys refuse serializable');
   },
-  version: (settings) => ({ file: programOf(settings, 'postgres'), args: ['--version'] }),
+  version: (settings) => ({ file: findPostgresProgram(settings, 'postgres'), args: ['--version'] }),
   // PostgreSQL refuses to run as root. Not every installation has a user `postgres`.
   user: 'nobody',
   // SIGTERM would wait until all clients have left.
@@ -30,8 +30,8 @@ export const postgres: System = defineSystem({
   launch,
   ready: (node) => probe(node, 'select 1'),
   async bootstrap(cluster) {
-    const address = { host: cluster.host, port: cluster.ports(primaryOf(cluster)).client };
-    for (const statement of schemaOf()) await ask(address, statement, cluster.signal);
+    const address = { host: cluster.host, port: cluster.ports(designatedPrimary(cluster)).client };
+    for (const statement of schemaStatements()) await ask(address, statement, cluster.signal);
   },
   prepare: (cluster) => attachedDatabase(cluster.keyPrefix ?? '', cluster.hosts).prepare?.(cluster),
   status: (node) => probe(node, statusQuery(node.keyPrefix)),

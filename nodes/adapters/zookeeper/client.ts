@@ -21,13 +21,13 @@ export const client: System['client'] = keyValueClient<Session, { value: Json; v
     open: (address) => Session.open(address),
     read: (session, key) =>
       barrier(session)
-        .then(() => session.get(pathOf(key)))
+        .then(() => session.get(znodePath(key)))
         .then(
           (znode) => (znode === undefined ? { value: null } : { value: JSON.parse(znode.data), version: znode.version }),
           ifReset('refused'),
         ),
     writeIf(session, key, value, { version }) {
-      const path = pathOf(key);
+      const path = znodePath(key);
       const data = JSON.stringify(value);
       return (version === undefined ? session.create(path, data) : session.set(path, data, version)).catch(ifReset('reset'));
     },
@@ -35,7 +35,7 @@ export const client: System['client'] = keyValueClient<Session, { value: Json; v
   };
 });
 
-function pathOf(key: string): string {
+function znodePath(key: string): string {
   return `/key-${encodeURIComponent(key)}`;
 }
 

@@ -18,11 +18,11 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { drawFromTable, type FaultSupport, leastNodes, possibleRandomFaults } from '../../nemesis/index.ts';
-import { type Expansion, faultSupport, nodeNames, planOf, resolvePlan, subjectsOf } from '../../run/index.ts';
+import { buildPlan, type Expansion, faultSupport, nodeNames, resolvePlan, resolveSystemAndWorkload } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawSettings, unhurried, variantsFor } from './draw-cluster.ts';
 import { drawSimulation } from './draw-simulation.ts';
-import { type Fixed, type Kept, keptOf } from './kept.ts';
+import { type Fixed, type Kept, keptSettings } from './kept.ts';
 import { randomPlan } from './random-plan.ts';
 import { swarmPlan } from './swarm-plan.ts';
 
@@ -33,9 +33,9 @@ const FURTHER_FAULTS_MAX = 6;
 
 /** A plan of the strategy `deep`, for any world. Throws like `drawPlan`. */
 export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, systems: Systems, world: WorldName): Expansion {
-  const { system } = subjectsOf(entry, systems);
+  const { system } = resolveSystemAndWorkload(entry, systems);
   const { realProcesses } = worldNamed(world);
-  const own = keptOf(entry, fixed);
+  const own = keptSettings(entry, fixed);
   const kept = realProcesses || own.isMovable ? unhurried(own, entry, seed, systems) : own;
   const { nemesis } = entry;
   if (nemesis.kind !== 'random') return resolvePlan(swarmPlan(entry, seed, 'swarm', kept, systems, world), systems);
@@ -73,9 +73,9 @@ function variedScenarios(entry: SuiteEntry, seed: number, kept: Kept, systems: S
 /** The plan of the entry. In simulation, its network, disks and clocks are drawn. */
 function variedPlan(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): Plan {
   const { realProcesses } = worldNamed(world);
-  const plan = realProcesses ? planOf(entry, seed, systems, world) : randomPlan(entry, seed, kept, systems);
+  const plan = realProcesses ? buildPlan(entry, seed, systems, world) : randomPlan(entry, seed, kept, systems);
   const { nodes, config } = plan.system;
-  const simulation = realProcesses ? undefined : drawSimulation(seed, nodes, subjectsOf(entry, systems).system, config);
+  const simulation = realProcesses ? undefined : drawSimulation(seed, nodes, resolveSystemAndWorkload(entry, systems).system, config);
   return { ...plan, ...defined({ simulation }) };
 }
 

@@ -2,7 +2,7 @@
 
 import { type JsonObject, type Ms, type NodeId, type ResolvedSystem, type SystemPlan, type Systems, timingOf } from '../../core/index.ts';
 import { drawFromTable } from '../../nemesis/index.ts';
-import { subjectsOf } from '../../run/index.ts';
+import { resolveSystemAndWorkload } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { Kept } from './kept.ts';
 
@@ -24,7 +24,7 @@ const localFailoverMinMs: Ms = 250;
 
 /** Keeps the timing of the entry if the one of this seed is too fast for real processes. */
 export function unhurried(kept: Kept, entry: SuiteEntry, seed: number, systems: Systems): Kept {
-  const { system } = subjectsOf(entry, systems);
+  const { system } = resolveSystemAndWorkload(entry, systems);
   const stated = { ...system.config, ...entry.system.config };
   const isHasty = timingOf(system, drawSettings(system, seed, stated, kept.config)).failoverMs[0] < localFailoverMinMs;
   return isHasty ? { ...kept, config: { ...entry.system.config, ...kept.config } } : kept;

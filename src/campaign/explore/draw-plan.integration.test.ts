@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type AnyFault, defaultSimulation, describeFaults, faultKinds, type Plan } from '../../core/index.ts';
-import { subjectsOf } from '../../run/plan/expand.ts';
+import { resolveSystemAndWorkload } from '../../run/plan/expand.ts';
 import { builtInSystems } from '../../run/plan/systems.ts';
 import { flat, resolved } from '../../system/test-resolve.ts';
 import { drawLocalPlan, drawPlan, type ExploreStrategy } from './draw-plan.ts';
@@ -180,7 +180,7 @@ describe('a pct plan', () => {
 });
 
 describe('plans for a system that reports no leader', () => {
-  const { observe: _, ...leaderless } = flat(subjectsOf(testEntry, builtInSystems).system);
+  const { observe: _, ...leaderless } = flat(resolveSystemAndWorkload(testEntry, builtInSystems).system);
   const systems = new Map([['./mine.mjs', resolved({ ...leaderless, name: 'mine' })]]);
   const system = { ...testEntry.system, name: 'mine', from: './mine.mjs' };
   const nemesis = { kind: 'random', randomFaults: ['partition', 'partition-one-way', 'kill'], intervalMs: 1500, durationMs: 1000 } as const;

@@ -10,7 +10,7 @@ import { builtInSystems, type Expansion, resolvePlan } from '../../run/index.ts'
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawDeepPlan, isSeedOfScenarios } from './deep.ts';
 import { unhurried } from './draw-cluster.ts';
-import { type Fixed, keptOf } from './kept.ts';
+import { type Fixed, keptSettings } from './kept.ts';
 import { randomPlan } from './random-plan.ts';
 import { swarmPlan } from './swarm-plan.ts';
 
@@ -39,7 +39,7 @@ export function drawLocalPlan(
   systems: Systems = builtInSystems,
   world: WorldName = 'local',
 ): Expansion {
-  return resolvePlan(swarmPlan(entry, seed, 'swarm', unhurried(keptOf(entry, fixed), entry, seed, systems), systems, world), systems);
+  return resolvePlan(swarmPlan(entry, seed, 'swarm', unhurried(keptSettings(entry, fixed), entry, seed, systems), systems, world), systems);
 }
 
 /** Throws `FaultlineError` if the entry names something unknown, or a system that cannot be simulated. */
@@ -50,7 +50,7 @@ export function drawPlan(
   fixed: Fixed = {},
   systems: Systems = builtInSystems,
 ): Expansion {
-  const own = keptOf(entry, fixed);
+  const own = keptSettings(entry, fixed);
   const kept = own.isMovable ? unhurried(own, entry, seed, systems) : own;
   switch (strategy) {
     case 'random':

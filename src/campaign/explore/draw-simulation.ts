@@ -53,12 +53,12 @@ const driftsPpm = [0, 0, 50, -200, 500, -5000, 20_000, -50_000];
 export function drawSimulation(seed: number, nodes: readonly NodeId[], system: ResolvedSystem, config: JsonObject): SimulationPlan {
   const timing = timingOf(system, config);
   const tolerates = (kind: string): boolean => isTolerated(system, kind, config);
-  const minLatencyMs = latencyOf(timing.roundMs * drawFromTable(seed, 'min-latency', minLatencyShares));
+  const minLatencyMs = clampLatencyMs(timing.roundMs * drawFromTable(seed, 'min-latency', minLatencyShares));
   return {
     network: {
       minLatencyMs,
       meanLatencyMs: roundMs(minLatencyMs + timing.roundMs * drawFromTable(seed, 'mean-latency', meanLatencyShares)),
-      clientLatencyMs: latencyOf(timing.roundMs * drawFromTable(seed, 'client-latency', clientLatencyShares)),
+      clientLatencyMs: clampLatencyMs(timing.roundMs * drawFromTable(seed, 'client-latency', clientLatencyShares)),
       lossProbability: !tolerates('drop') ? 0 : drawFromTable(seed, 'loss', lossProbabilities),
       duplicateProbability: !tolerates('duplicate') ? 0 : drawFromTable(seed, 'duplicate', duplicateProbabilities),
       duplicateWithinMs: timing.failoverMs[1] * drawFromTable(seed, 'duplicate-within', duplicateFactors),
@@ -70,7 +70,7 @@ export function drawSimulation(seed: number, nodes: readonly NodeId[], system: R
 }
 
 /** At least 0.001 ms: with a latency of 0, virtual time would not advance. */
-function latencyOf(ms: Ms): Ms {
+function clampLatencyMs(ms: Ms): Ms {
   return Math.max(0.001, roundMs(ms));
 }
 

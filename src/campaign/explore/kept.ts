@@ -27,7 +27,7 @@ export interface Kept {
   readonly isMovable: boolean;
 }
 
-export function keptOf(entry: SuiteEntry, fixed: Fixed): Kept {
+export function keptSettings(entry: SuiteEntry, fixed: Fixed): Kept {
   const { workload, nodeCount, concurrency, ratePerSecond, timeLimitMs, isMovable = false } = fixed;
   const stated = fixed.keepSuite === true ? withoutDefaults(entry) : undefined;
   return {

@@ -17,7 +17,15 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { leastNodes, possibleRandomFaults, type SwarmRequest, servedMs, swarm, takesNodeAway } from '../../nemesis/index.ts';
-import { faultSupport, localMajorityPhaseMs, nodeNames, planOf, subjectsOf, withMajorityPhase, workloadNamed } from '../../run/index.ts';
+import {
+  buildPlan,
+  faultSupport,
+  localMajorityPhaseMs,
+  nodeNames,
+  resolveSystemAndWorkload,
+  withMajorityPhase,
+  workloadNamed,
+} from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawNodeCount, drawSettings, variantsFor } from './draw-cluster.ts';
 import { drawLoad, drawOther, drawWorkload, startIfKnown, withBusyTimes, withEnoughClients } from './draw-load.ts';
@@ -35,15 +43,15 @@ export function swarmPlan(
   systems: Systems,
   world: WorldName,
 ): Plan {
-  // There is no cluster to draw if the system fixes its nodes, and their schedule is that of `planOf`.
+  // There is no cluster to draw if the system fixes its nodes, and their schedule is that of `buildPlan`.
   // The same holds for a single scenario, which may need the nodes that it was selected for.
   const isOneScenario = entry.nemesis.kind === 'random' && entry.nemesis.only !== undefined;
-  if (isOneScenario || fixedNodesOf(subjectsOf(entry, systems).system) !== undefined)
-    return worldNamed(world).virtualTime ? randomPlan(entry, seed, kept, systems) : planOf(entry, seed, systems, world);
+  if (isOneScenario || fixedNodesOf(resolveSystemAndWorkload(entry, systems).system) !== undefined)
+    return worldNamed(world).virtualTime ? randomPlan(entry, seed, kept, systems) : buildPlan(entry, seed, systems, world);
   // Each seed of a swarm leaves kinds of faults out on purpose, so none pursues all goals.
-  const { aims: _, ...plan } = planOf(swarmEntry(entry, seed, kept, systems, world), seed, systems, world);
+  const { aims: _, ...plan } = buildPlan(swarmEntry(entry, seed, kept, systems, world), seed, systems, world);
   const { nodes, config } = plan.system;
-  const { system } = subjectsOf(entry, systems);
+  const { system } = resolveSystemAndWorkload(entry, systems);
   const timing = timingOf(system, config);
   const phases = {
     ...plan.phases,
@@ -112,7 +120,7 @@ function aimsForModule({ catalog: { scenarios = [] } }: ResolvedSystem, request:
 
 /** The entry with its settings drawn. A schedule written by hand keeps the cluster and the duration that it was written for. */
 function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): SuiteEntry {
-  const { system } = subjectsOf(entry, systems);
+  const { system } = resolveSystemAndWorkload(entry, systems);
   const workload = workloadNamed(
     kept.workload.name === undefined ? drawOther(seed, entry.workload.name, system) : entry.workload.name,
     system,

@@ -244,7 +244,7 @@ export class BaselineComparison {
     const base = { limit, entry: this.#entry.name, measured: measured === undefined ? 'nothing' : format(measured) };
     if (stored.length === 0)
       return { ...base, allowed: `${of} what the baseline has`, state: 'unmeasured', note: 'the baseline has no such figure' };
-    const groups = groupsOf(stored, values.length).map(ofRuns);
+    const groups = splitIntoGroups(stored, values.length).map(ofRuns);
     const cpu = medianCpu(
       this.#runs.map(({ figures }) => figures.cpu?.others ?? null),
       this.#runs.map(({ figures }) => figures.cpu?.waiting ?? null),
@@ -295,7 +295,7 @@ function measuredOf(figures: readonly (number | null)[] | undefined): number[] {
 }
 
 /** Splits the stored runs into as many groups of `size` as possible. The runs of a group are spread evenly over the list. */
-function groupsOf(stored: readonly number[], size: number): number[][] {
+function splitIntoGroups(stored: readonly number[], size: number): number[][] {
   const count = Math.max(1, Math.floor(stored.length / Math.max(1, size)));
   return Array.from({ length: count }, (_, group) => stored.filter((_value, i) => i % count === group));
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckerResult, Finding, Json } from '../../core/index.ts';
-import { classOfRun, describeClass, findingOf } from './failure-class.ts';
+import { classOfRun, describeClass, firstFindingInClass } from './failure-class.ts';
 
 const finding = (rule: string, kind?: Json): Finding => ({ rule, message: rule, ...(kind === undefined ? {} : { evidence: { kind } }) });
 const invalid = (...findings: Finding[]): CheckerResult => ({ verdict: 'invalid', findings });
@@ -34,10 +34,10 @@ describe('the class of a failure', () => {
   it('is equal only for the same checker, rule and kind', () => {
     const failure = { checker: 'bank', rule: 'total', kind: 'lost' };
     const found = finding('total', 'lost');
-    expect(findingOf(failure, { bank: invalid(finding('total', 'made'), found) })).toBe(found);
-    expect(findingOf(failure, { bank: invalid(finding('total', 'made')) })).toBeUndefined();
-    expect(findingOf(failure, { queue: invalid(found) })).toBeUndefined();
-    expect(findingOf(failure, {})).toBeUndefined();
+    expect(firstFindingInClass(failure, { bank: invalid(finding('total', 'made'), found) })).toBe(found);
+    expect(firstFindingInClass(failure, { bank: invalid(finding('total', 'made')) })).toBeUndefined();
+    expect(firstFindingInClass(failure, { queue: invalid(found) })).toBeUndefined();
+    expect(firstFindingInClass(failure, {})).toBeUndefined();
     expect([describeClass(failure), describeClass({ ...failure, kind: 'total' })]).toEqual(['total (lost) by bank', 'total by bank']);
   });
 });

@@ -33,11 +33,11 @@ export function allClassesOf({ results }: Pick<RunVerdict, 'results'>): FailureC
 }
 
 /** The first finding of this class, if the run has one. */
-export function findingOf(failure: FailureClass, results: Readonly<Record<string, CheckerResult>>): Finding | undefined {
-  return findingsOf(failure, results)[0];
+export function firstFindingInClass(failure: FailureClass, results: Readonly<Record<string, CheckerResult>>): Finding | undefined {
+  return findingsInClass(failure, results)[0];
 }
 
-export function findingsOf(failure: FailureClass, results: Readonly<Record<string, CheckerResult>>): Finding[] {
+export function findingsInClass(failure: FailureClass, results: Readonly<Record<string, CheckerResult>>): Finding[] {
   const result = results[failure.checker];
   return result?.verdict === 'invalid'
     ? result.findings.filter((finding) => !isKnown(finding) && sameClass(classOf(failure.checker, finding), failure))

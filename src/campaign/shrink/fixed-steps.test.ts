@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, type HistoryEvent, isReadBack, type Plan } from '../../core/index.ts';
-import { scriptOf } from '../../run/index.ts';
+import { extractClientScript } from '../../run/index.ts';
 import { runPlan, simulatedPlan } from '../../run/test-simulated.ts';
 import { withExactTimes, withReadBacks, withScript } from './plan-edits.ts';
 import { withoutIdleTime } from './real-reductions.ts';
@@ -15,9 +15,9 @@ it('finds the times of the read-backs in the history', () => {
 
 it('sends their reads once if the load becomes a script', () => {
   const plan = at(1000);
-  const script = scriptOf(historyOf(plan), plan);
+  const script = extractClientScript(historyOf(plan), plan);
   const again = historyOf(withScript(plan, script));
-  expect(scriptOf(again, plan)).toEqual(script);
+  expect(extractClientScript(again, plan)).toEqual(script);
   expect(again.filter(isReadBack)).toEqual([]);
 });
 

@@ -170,7 +170,7 @@ function resolveTargets(step: FaultStep, context: ReferenceContext): FaultStep |
   const named = <T extends string | readonly NodeId[]>(target: T): T | readonly NodeId[] => {
     const reference = typeof target === 'string' ? readReference(target) : undefined;
     if (reference === undefined || context.remaining.has(reference.step)) return target;
-    const nodes = nodesOf(reference, context);
+    const nodes = resolveReferencedNodes(reference, context);
     if (nodes === undefined) lost = true;
     return nodes ?? target;
   };
@@ -189,7 +189,7 @@ function hasDangling(fields: JsonObject | undefined, { remaining }: ReferenceCon
 }
 
 /** The nodes that the reference stands for. Undefined if its step never began, or affected links instead of nodes. */
-function nodesOf({ step, others }: Reference, { plan, timeline }: ReferenceContext): readonly NodeId[] | undefined {
+function resolveReferencedNodes({ step, others }: Reference, { plan, timeline }: ReferenceContext): readonly NodeId[] | undefined {
   const affected = timeline.steps.get(step)?.target;
   const { nodes } = plan.system;
   if (affected === undefined || affected.length === 0 || !affected.every((name) => nodes.includes(name))) return undefined;
@@ -213,7 +213,7 @@ function nameTarget(step: FaultStep, nodes: readonly NodeId[], timeline: Timelin
   const affected = timeline.steps.get(step.id)?.target ?? [];
   if (affected.length === 0) return step;
   if ('from' in step) {
-    const ends = endsOf(affected, nodes);
+    const ends = factorLinks(affected, nodes);
     const role = (end: string | readonly NodeId[]): boolean =>
       typeof end === 'string' && end !== 'nodes' && end !== 'clients' && end !== 'any';
     if (ends === undefined || (!role(step.from) && !role(step.to))) return step;
@@ -226,7 +226,7 @@ function nameTarget(step: FaultStep, nodes: readonly NodeId[], timeline: Timelin
 }
 
 /** Writes links as all pairs of two groups of nodes. Undefined if that is not possible, or if an end is not a node. */
-function endsOf(links: readonly string[], nodes: readonly NodeId[]): { from: NodeId[]; to: NodeId[] } | undefined {
+function factorLinks(links: readonly string[], nodes: readonly NodeId[]): { from: NodeId[]; to: NodeId[] } | undefined {
   const pairs = links.map((link) => link.split(' -> '));
   const from = [...new Set(pairs.map(([end = '']) => end))];
   const to = [...new Set(pairs.map(([, end = '']) => end))];

@@ -65,7 +65,7 @@ async function keepOneFault(search: Search, { failoverMs }: Timing): Promise<voi
     .flatMap(({ id }) => keepSteps(best, new Set([id]), timeline).faults)
     .map((step): Plan => {
       const { until: _until, ...rest } = step;
-      const forMs = Math.max(longMs, Math.ceil(lengthOf(step, best, timeline)));
+      const forMs = Math.max(longMs, Math.ceil(stepDurationMs(step, best, timeline)));
       const moved = moveReadBacks(best, () => [CALM_MS + forMs]);
       return withPhases(withFaults(moved, [{ ...rest, when: { atMs: CALM_MS }, forMs }]), { safetyMs: forMs + 2 * CALM_MS });
     });
@@ -96,7 +96,7 @@ function distinct(steps: readonly FaultStep[]): FaultStep[] {
   return steps.filter((_, i) => specs.indexOf(specs[i] ?? '') === i);
 }
 
-function lengthOf({ id, forMs }: FaultStep, { phases }: Plan, timeline: Timeline): Ms {
+function stepDurationMs({ id, forMs }: FaultStep, { phases }: Plan, timeline: Timeline): Ms {
   const { beganMs = 0, endedMs = phases.safetyMs } = timeline.steps.get(id) ?? {};
   return forMs ?? Math.min(endedMs, phases.safetyMs) - beganMs;
 }
@@ -134,7 +134,7 @@ export function withoutIdleTime(plan: Plan, timeline: Timeline): Plan {
   const spans: [fromMs: Ms, toMs: Ms][] = [];
   for (const step of plan.faults) {
     if (!('atMs' in step.when) || step.when.after !== undefined) return plan;
-    spans.push([step.when.atMs, step.when.atMs + lengthOf(step, plan, timeline)]);
+    spans.push([step.when.atMs, step.when.atMs + stepDurationMs(step, plan, timeline)]);
   }
   // Only the first read-back after a fault stays. The load goes on after it, as after a fault.
   const inLoad = plan.load.readBacksAtMs?.filter((atMs) => atMs < plan.phases.safetyMs) ?? [];

@@ -466,8 +466,8 @@ async function endEarly(search: Search): Promise<void> {
 
 async function closeGaps(search: Search): Promise<void> {
   // From the end, so that earlier moments do not move.
-  for (let at = momentsOf(search.best).length - 1; at >= 0; at -= 1) {
-    const moments = [0, ...momentsOf(search.best)];
+  for (let at = plannedMomentsMs(search.best).length - 1; at >= 0; at -= 1) {
+    const moments = [0, ...plannedMomentsMs(search.best)];
     const from = moments[at] ?? 0;
     const to = moments[at + 1] ?? 0;
     const gap = to - from;
@@ -507,7 +507,7 @@ async function roundTimes(search: Search): Promise<void> {
 }
 
 /** Every moment that the plan names, in order: start of operations, start and end of faults, end of the phase. */
-function momentsOf(plan: Plan): Ms[] {
+function plannedMomentsMs(plan: Plan): Ms[] {
   const steps = plan.faults.flatMap((step) => {
     const begin = absolute(step.when);
     return begin === undefined ? [] : [begin, ...(step.forMs === undefined ? [] : [begin + step.forMs])];

@@ -18,7 +18,7 @@ export interface LedRun {
 export function withRoles(plan: Plan, run: LedRun): Plan {
   if (plan.system.services !== undefined) return plan;
   const { steps } = timelineOf(run.history);
-  const loadFromMs = startOf('safety', run.history) ?? 0;
+  const loadFromMs = phaseStartMs('safety', run.history) ?? 0;
   const faults = plan.faults.map((step): FaultStep => {
     const original = run.plan.faults.find(({ id }) => id === step.id);
     const beganMs = steps.get(step.id)?.beganMs;
@@ -27,12 +27,12 @@ export function withRoles(plan: Plan, run: LedRun): Plan {
     const earlier = [...steps].filter(([id, times]) => times.beganMs < beganMs && plan.faults.some((each) => each.id === id));
     const moment = { nodes: plan.system.nodes, leader, earlier };
     if ('from' in step && 'from' in original) {
-      const from = roleOf(original.from, moment) ?? step.from;
-      const to = roleOf(original.to, moment) ?? step.to;
+      const from = inferTargetRole(original.from, moment) ?? step.from;
+      const to = inferTargetRole(original.to, moment) ?? step.to;
       // Both ends could become the same node.
       return from === 'follower' && to === 'follower' ? step : { ...step, from, to };
     }
-    const target = 'target' in original ? roleOf(original.target ?? [], moment) : undefined;
+    const target = 'target' in original ? inferTargetRole(original.target ?? [], moment) : undefined;
     return target === undefined || 'from' in step ? step : { ...step, target };
   });
   return withFaults(plan, faults);
@@ -46,7 +46,7 @@ interface Moment {
 }
 
 /** Undefined if the target names no nodes, or if no role means just them. */
-function roleOf(target: LinkEnd, { nodes, leader, earlier }: Moment): string | undefined {
+function inferTargetRole(target: LinkEnd, { nodes, leader, earlier }: Moment): string | undefined {
   const named = [target].flat().filter((name) => nodes.includes(name));
   if (named.length === 0) return undefined;
   if (named.length === 1 && named[0] === leader) return 'leader';
@@ -58,7 +58,7 @@ function roleOf(target: LinkEnd, { nodes, leader, earlier }: Moment): string | u
 
 /** Notes it in the plan if the majority phase of the run did without the leader. */
 export function withRoleInMajorityPhase({ plan, history, elections }: LedRun): Plan {
-  const fromMs = startOf('core', history);
+  const fromMs = phaseStartMs('core', history);
   const leader = fromMs === undefined ? undefined : leaderAt(fromMs, elections);
   if (plan.core?.stops.some(({ node }) => node === leader) !== true) return plan;
   return { ...plan, core: { ...plan.core, stopsLeader: true } };
@@ -68,7 +68,7 @@ function leaderAt(atMs: Ms, elections: readonly Election[]): NodeId | undefined 
   return elections.findLast((election) => election.atMs <= atMs)?.node;
 }
 
-function startOf(phase: string, history: readonly HistoryEvent[]): Ms | undefined {
+function phaseStartMs(phase: string, history: readonly HistoryEvent[]): Ms | undefined {
   const event = history.find((each) => phaseOf(each) === phase);
   return event === undefined ? undefined : event.time / 1e6;
 }

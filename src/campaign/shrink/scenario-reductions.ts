@@ -6,7 +6,7 @@ import type { Plan, ResolvedSystem, ScenarioTurn } from '../../core/index.ts';
 import { withOnlyTurns } from '../../run/index.ts';
 import { withPhases } from './plan-edits.ts';
 import { ddmin, type Search } from './search.ts';
-import { type Evidence, suspectsOf, turnsUntil } from './suspects.ts';
+import { type Evidence, rankSuspects, turnsUntil } from './suspects.ts';
 
 /** By the rank of the suspect. */
 const SEEDS_OF_SUSPECTS: readonly number[] = [16, 8, 8, 4];
@@ -18,7 +18,7 @@ export async function reduceScenarios(search: Search, evidence: Evidence, system
   const attempt = (turns: readonly ScenarioTurn[], seedCount: number): Promise<boolean> =>
     search.attemptAny(withSeeds(withOnlyTurns(original, turns, system), seedCount));
 
-  const suspects = suspectsOf(evidence);
+  const suspects = rankSuspects(evidence);
   for (const [rank, seedCount] of SEEDS_OF_SUSPECTS.entries()) {
     if (await attempt(suspects.slice(rank, rank + 1), seedCount)) return;
   }

@@ -59,7 +59,7 @@ export class Search {
     this.#beganAtMs = options.now();
     this.#best = plan;
     this.#trial = trial;
-    this.#tried.add(digestOf(plan));
+    this.#tried.add(hashPlan(plan));
   }
 
   get best(): Plan {
@@ -89,7 +89,7 @@ export class Search {
   /** Runs a plan that was not tried yet. If it fails in the same way, it becomes the best plan. */
   async attempt(plan: Plan): Promise<boolean> {
     if (this.stopped) return false;
-    const digest = digestOf(plan);
+    const digest = hashPlan(plan);
     if (this.#tried.has(digest)) return false;
     this.#tried.add(digest);
     // A trial blocks the thread, so signals and timers are handled between two trials.
@@ -113,7 +113,7 @@ export class Search {
   }
 }
 
-function digestOf(plan: Plan): string {
+function hashPlan(plan: Plan): string {
   return createHash('sha256').update(JSON.stringify(plan)).digest('base64');
 }
 
@@ -172,7 +172,7 @@ export interface PlanSize {
   readonly nodes: number;
 }
 
-export function sizeOf(plan: Plan, history: readonly HistoryEvent[], finding: Finding): PlanSize {
+export function measurePlanSize(plan: Plan, history: readonly HistoryEvent[], finding: Finding): PlanSize {
   const byPhase = invocationsByPhase(history);
   const needed = phasesNamed(history, finding);
   let operations = 0;
@@ -182,7 +182,7 @@ export function sizeOf(plan: Plan, history: readonly HistoryEvent[], finding: Fi
 
 /** The size of a plan that is being shrunk. A trial ends at its violation, but the rest of its script counts too. */
 export function sizeOfTrial(plan: Plan, { history, finding }: Trial & { readonly finding: Finding }): PlanSize {
-  const size = sizeOf(plan, history, finding);
+  const size = measurePlanSize(plan, history, finding);
   const { script } = plan.load;
   if (script === undefined) return size;
   const performed = invocationsByPhase(history).get('safety') ?? 0;
@@ -256,7 +256,7 @@ export function timelineOf(history: readonly HistoryEvent[]): Timeline {
     if (!isJsonObject(event.value)) continue;
     const id = String(event.value['id']);
     const begun = steps.get(id);
-    if (event.f === 'fault-begin') steps.set(id, { beganMs: since(event), target: namesOf(event.value['target']) });
+    if (event.f === 'fault-begin') steps.set(id, { beganMs: since(event), target: stringsOrEmpty(event.value['target']) });
     if (event.f === 'fault-end' && begun !== undefined) steps.set(id, { ...begun, endedMs: since(event) });
     if (phase === 'safety' && (event.f === 'fault-begin' || event.f === 'fault-end')) lastFaultMs = since(event);
   }
@@ -267,6 +267,6 @@ export function phaseOf({ process, f, value }: HistoryEvent): PhaseName | undefi
   return process === 'nemesis' && f === 'phase' && isJsonObject(value) ? (value['name'] as PhaseName) : undefined;
 }
 
-function namesOf(value: Json | undefined): string[] {
+function stringsOrEmpty(value: Json | undefined): string[] {
   return Array.isArray(value) ? value.map(String) : [];
 }

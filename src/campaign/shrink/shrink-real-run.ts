@@ -2,9 +2,9 @@
 import { relative, resolve } from 'node:path';
 import {
   defined,
-  epochNameOf,
   FaultlineError,
   type Finding,
+  leadingEpochName,
   type Plan,
   type ResolvedSystem,
   type RunVerdict,
@@ -17,17 +17,17 @@ import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { listRuns } from '../planned-runs.ts';
 import { runCampaign } from '../run-campaign.ts';
-import { allClassesOf, classesOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
+import { allClassesOf, classesOfRun, describeClass, type FailureClass, findingsInClass } from './failure-class.ts';
 import { withoutMinOk, withoutSkippedMajorityPhase, withPhases, withReadBacks } from './plan-edits.ts';
 import { asShrunk, makePortable, withLoadCutAt } from './regression-plan.ts';
 import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
 import { withRoleInMajorityPhase, withRoles } from './roles.ts';
 import { searchScenarios } from './scenario-search.ts';
-import { type PlanSize, type SearchEnd, sizeOf } from './search.ts';
+import { measurePlanSize, type PlanSize, type SearchEnd } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
 import { describeRun, describeShrink, type Election, electionsIn, explainStored } from './story.ts';
-import { type Evidence, evidenceIn, scenariosBehind, suspectsOf, turnsUntil } from './suspects.ts';
+import { type Evidence, evidenceIn, rankSuspects, scenariosBehind, turnsUntil } from './suspects.ts';
 
 interface StoredFailure extends FailedRun {
   readonly dir: string;
@@ -132,7 +132,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
 /** The suspects alone, and then the last scenarios of a cluster together. */
 function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem): Plan[] {
   const earlier = plan.aims?.hasFailovers === true ? turnsUntil(evidence) : [];
-  const alone = suspectsOf(evidence).slice(0, SUSPECTS_MAX);
+  const alone = rankSuspects(evidence).slice(0, SUSPECTS_MAX);
   const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
   // A user who ran one scenario for longer may have needed that time.
   const ownMs = plan.aims?.only === undefined || plan.isShrunk === true ? 0 : plan.phases.safetyMs;
@@ -145,14 +145,14 @@ function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem): 
 function isLate(classes: readonly FailureClass[], { results, scenarios = [], onlyScenario }: RunVerdict): boolean {
   const repeats = scenarios.filter(({ scenario }) => scenario === onlyScenario?.name);
   const isDated = ({ checker }: FailureClass): boolean => checker !== 'liveness' || repeats.some(({ didNotRecover }) => didNotRecover);
-  const timesMs = classes.filter(isDated).flatMap((failure) => findingsOf(failure, results).flatMap(({ when }) => when?.fromMs ?? []));
+  const timesMs = classes.filter(isDated).flatMap((failure) => findingsInClass(failure, results).flatMap(({ when }) => when?.fromMs ?? []));
   const startsMs = repeats.flatMap(({ spans }) => spans.map(({ fromMs }) => fromMs)).sort((a, b) => a - b);
   const laterHalfMs = startsMs[Math.ceil(startsMs.length / 2)];
   return laterHalfMs !== undefined && timesMs.length > 0 && timesMs.every((atMs) => atMs >= laterHalfMs);
 }
 
 function electionsOf({ dir }: StoredFailure, plan: Plan, system: ResolvedSystem): Election[] {
-  return electionsIn(openRun(dir, () => plan).observations() ?? [], epochNameOf(system));
+  return electionsIn(openRun(dir, () => plan).observations() ?? [], leadingEpochName(system));
 }
 
 /** Runs plans until the budget is spent or the user interrupts, which also ends the current run. */
@@ -260,7 +260,7 @@ class RealTrials {
 function storedFailure(classes: readonly FailureClass[], verdict: RunVerdict, plan: Plan): StoredFailure | undefined {
   const { outcome, results, dir } = verdict;
   const lastEvent = ({ events = [] }: Finding): number => (events.length === 0 ? Number.MAX_SAFE_INTEGER : Math.max(...events));
-  const [finding] = classes.flatMap((failure) => findingsOf(failure, results).sort((a, b) => lastEvent(a) - lastEvent(b)));
+  const [finding] = classes.flatMap((failure) => findingsInClass(failure, results).sort((a, b) => lastEvent(a) - lastEvent(b)));
   if (outcome !== 'violation' || finding === undefined || dir === undefined) return undefined;
   return { finding, dir, verdict, history: [...openRun(dir, () => plan).history()] };
 }
@@ -272,7 +272,7 @@ function failureAside(original: RunVerdict, verdict: RunVerdict, plan: Plan): St
 }
 
 function sizeOfCandidate({ plan, run }: Candidate<FailedRun>): PlanSize {
-  return sizeOf(plan, run.history, run.finding);
+  return measurePlanSize(plan, run.history, run.finding);
 }
 
 function reproduceCommand(dir: string, { system: { env = [] } }: Plan): string {

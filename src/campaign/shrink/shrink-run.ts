@@ -1,10 +1,10 @@
 import { relative } from 'node:path';
 import {
-  epochNameOf,
   FaultlineError,
   type Finding,
   findSystem,
   type JsonObject,
+  leadingEpochName,
   type NodeObservation,
   type Plan,
   type RunVerdict,
@@ -19,14 +19,14 @@ import {
   builtInSystems,
   checkersFor,
   type Expansion,
+  extractClientScript,
   inNewTask,
   resolvePlan,
   type SimulatedRun,
   type SimulatedRunOptions,
-  scriptOf,
   simulateRun,
 } from '../../run/index.ts';
-import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
+import { classOfRun, describeClass, type FailureClass, firstFindingInClass } from './failure-class.ts';
 import {
   reduceRoles,
   withExactTimes,
@@ -61,7 +61,16 @@ import {
   withoutUnsent,
 } from './regression-plan.ts';
 import { reduceScenarios } from './scenario-reductions.ts';
-import { type PlanSize, Search, type SearchEnd, type SearchOptions, sizeOf, sizeOfTrial, type Trial, timelineOf } from './search.ts';
+import {
+  measurePlanSize,
+  type PlanSize,
+  Search,
+  type SearchEnd,
+  type SearchOptions,
+  sizeOfTrial,
+  type Trial,
+  timelineOf,
+} from './search.ts';
 import { shrinkRealRun } from './shrink-real-run.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions, type ShrunkRun, shrunkName } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
@@ -104,7 +113,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   if (start === undefined) return { notReproduced: describeMiss(original.plan, failure, original.verdict) };
 
   const first = asFailed(original, failure) ?? start.run;
-  const before = sizeOf(first.plan, first.history, first.finding);
+  const before = measurePlanSize(first.plan, first.history, first.finding);
   const kept = { failure, before, source: start.source.verdict, root: options.root, systems };
   if (start.run.plan.aims !== undefined) {
     const plan = await firstThatFails([asShrunk(start.run.plan)], failure, systems);
@@ -114,7 +123,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
     ...searchOptions(1),
     plan: start.run.plan,
     trial: start.run,
-    scriptOf: (history, of) => scriptOf(history, of, system),
+    scriptOf: (history, of) => extractClientScript(history, of, system),
     settings: drawnSettings(system),
   });
   const regression = await regressionPlanOf(shrunk.plan, expansion, failure, systems);
@@ -134,7 +143,7 @@ async function repeatRun(expansion: Expansion, loadEnd: RunVerdict['loadEnd'], s
 type FailedSimulation = SimulatedRun & { readonly finding: Finding };
 
 function asFailed(run: SimulatedRun, failure: FailureClass): FailedSimulation | undefined {
-  const finding = findingOf(failure, run.verdict.results);
+  const finding = firstFindingInClass(failure, run.verdict.results);
   return finding === undefined ? undefined : { ...run, finding };
 }
 
@@ -199,18 +208,18 @@ function oracleFor(original: Plan, failure: FailureClass, systems: Systems): (pl
     const expansion = resolvable({ ...candidate, checkers, limits: { ...candidate.limits, checkerBudgetMs } }, systems);
     if (expansion === undefined) return { finding: undefined, history: [] };
     const early = await simulate(expansion, { stopOnViolation: true });
-    const finding = findingOf(failure, early.verdict.results);
+    const finding = firstFindingInClass(failure, early.verdict.results);
     // Another rule of the same checker may have ended the run before the expected rule could fail.
     if (finding !== undefined || early.verdict.outcome !== 'violation') return { finding, history: early.history };
     const full = await simulate(expansion);
-    return { finding: findingOf(failure, full.verdict.results), history: full.history };
+    return { finding: firstFindingInClass(failure, full.verdict.results), history: full.history };
   };
 }
 
 /** Adds what a pass needs to the smallest plan, as far as it then still fails. */
 async function regressionPlanOf(smallest: Plan, original: Expansion, failure: FailureClass, systems: Systems): Promise<Plan> {
   const { history, verdict: ofSmallest } = await simulate(resolvePlan(smallest, systems));
-  const shrunk = asShrunk(withIdleLimitOf(original.plan, withoutUnsent(smallest, scriptOf(history, smallest, original.system))));
+  const shrunk = asShrunk(withIdleLimitOf(original.plan, withoutUnsent(smallest, extractClientScript(history, smallest, original.system))));
   const trimmed = withoutMissingFaults(shrunk, ofSmallest.faults, timelineOf(history));
   return (await firstThatFails([withNeededFinalReads(trimmed, original), trimmed, shrunk], failure, systems)) ?? smallest;
 }
@@ -240,9 +249,9 @@ async function keep(
   const expansion = resolvePlan(plan, systems);
   const observations: NodeObservation[] = [];
   const first = await simulate(expansion, { onObservation: (observation) => observations.push(observation) });
-  const finding = findingOf(failure, first.verdict.results);
-  const after = finding === undefined ? before : sizeOf(first.plan, first.history, finding);
-  const elections = electionsIn(observations, epochNameOf(expansion.system));
+  const finding = firstFindingInClass(failure, first.verdict.results);
+  const after = finding === undefined ? before : measurePlanSize(first.plan, first.history, finding);
+  const elections = electionsIn(observations, leadingEpochName(expansion.system));
   const steps = finding === undefined ? [] : describeRun({ ...first, finding, elections, scenarios: scenariosBehind(first.plan, source) });
   const note = [...steps, `Shrunk from ${describeSize(before)}.`].join('\n');
   const { verdict } = await simulate(expansion, { root, note });

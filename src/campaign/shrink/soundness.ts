@@ -25,7 +25,7 @@ export function isSound(plan: Plan, original: Plan, failure: FailureClass, syste
     affectedCount(of, (kind) => liesIn(system?.catalog.faults).includes(kind)) <= liarsMaxOf(of, system);
   if (isBearable(original) && !isBearable(plan)) return false;
   const survives = ({ system: { config } }: Plan): boolean =>
-    kindsOf(plan).every((kind) => system?.services.every(({ promises }) => promises.tolerates?.(kind, config) !== false) ?? true);
+    plannedFaultKinds(plan).every((kind) => system?.services.every(({ promises }) => promises.tolerates?.(kind, config) !== false) ?? true);
   if (survives(original) && !survives(plan)) return false;
   if (failure.checker !== 'liveness') return true;
   const isTuned = JSON.stringify(plan.system.config) === JSON.stringify(original.system.config);
@@ -33,18 +33,18 @@ export function isSound(plan: Plan, original: Plan, failure: FailureClass, syste
 }
 
 /** The kinds of faults in a plan. Clocks that are wrong from the start are faults too. */
-function kindsOf({ faults, simulation }: Plan): string[] {
+function plannedFaultKinds({ faults, simulation }: Plan): string[] {
   const clocks = Object.keys(simulation?.clocks ?? {}).length > 0 ? ['clock'] : [];
   return [...faults.map(({ kind }) => kind), ...clocks];
 }
 
-function stepsOf({ faults, core }: Plan): FaultStep[] {
+function allFaultSteps({ faults, core }: Plan): FaultStep[] {
   return core === undefined ? [...faults] : [...faults, ...majoritySteps(core)];
 }
 
 /** How many nodes may lie in this plan. No limit if none does. */
 function liarsMaxOf(plan: Plan, system: ResolvedSystem | undefined): number {
-  return Math.min(...stepsOf(plan).flatMap(({ kind }) => system?.catalog.faults?.[kind]?.liarsMax?.(plan.system.nodes.length) ?? []));
+  return Math.min(...allFaultSteps(plan).flatMap(({ kind }) => system?.catalog.faults?.[kind]?.liarsMax?.(plan.system.nodes.length) ?? []));
 }
 
 /** The largest possible number of nodes that suffer faults of the kinds that count: a role may be a different node each time. */
@@ -52,7 +52,7 @@ function affectedCount(plan: Plan, counts: (kind: string) => boolean): number {
   const { system } = plan;
   const named = new Set<NodeId>();
   let others = 0;
-  for (const step of stepsOf(plan)) {
+  for (const step of allFaultSteps(plan)) {
     if (!counts(step.kind) || !('target' in step)) continue;
     const { target = [] } = step;
     if (typeof target !== 'string') for (const node of target) named.add(node);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultStep, HistoryEvent, NodeObservation, Plan } from '../../core/index.ts';
-import { sizeOf, sizeOfTrial } from './search.ts';
+import { measurePlanSize, sizeOfTrial } from './search.ts';
 import { describeRun, describeShrink, describeSteps, electionsIn } from './story.ts';
 import { aFinding, historyOf, nemesis, phase, put, smallPlan } from './test-plans.ts';
 
@@ -35,9 +35,9 @@ const history = historyOf(
 );
 
 it('the size counts operations and faults', () => {
-  expect(sizeOf(plan, history, aFinding)).toEqual({ operations: 4, faults: 3, nodes: 5 });
+  expect(measurePlanSize(plan, history, aFinding)).toEqual({ operations: 4, faults: 3, nodes: 5 });
   const finalRead = history.find(({ time }) => time === 1101e6)?.index ?? -1;
-  expect(sizeOf(plan, history, { ...aFinding, events: [finalRead] })).toEqual({ operations: 5, faults: 3, nodes: 5 });
+  expect(measurePlanSize(plan, history, { ...aFinding, events: [finalRead] })).toEqual({ operations: 5, faults: 3, nodes: 5 });
 });
 
 it('the size of a trial that ended at its violation includes the rest of its script', () => {
@@ -49,18 +49,20 @@ it('the size of a trial that ended at its violation includes the rest of its scr
 });
 
 it('the description has operations, faults and the finding in order', () => {
-  expect(describeShrink(sizeOf(plan, history, aFinding), describeSteps(plan, history), { finding: aFinding }).split('\n')).toEqual([
-    '5 nodes, 4 operations, 3 faults: Not linearizable.',
-    '    0.501 s  client 0 at n1, then n3: put x "a": ok after 2.5 ms',
-    '    0.600 s  f1: partition of n1 | n2 n3 n4 n5 begins',
-    '    0.601 s  client 0 at n1: put x "b": outcome unknown after 300 ms (timeout)',
-    '    0.902 s  client 1 at n1: get x: ok after 1 ms, saw "\\u001bold"',
-    '    0.905 s  client 0 at n1: put x "c": failed after 1 ms (no-leader)',
-    '    0.950 s  a majority must serve without the others: n2 is cut off, n1 -> n3 is cut',
-    '    1.000 s  every fault ends, stopped nodes start again',
-    '    1.101 s  client 0 at n1: get x: never answered',
-    '  Found: Key "x" is not linearizable.',
-  ]);
+  expect(describeShrink(measurePlanSize(plan, history, aFinding), describeSteps(plan, history), { finding: aFinding }).split('\n')).toEqual(
+    [
+      '5 nodes, 4 operations, 3 faults: Not linearizable.',
+      '    0.501 s  client 0 at n1, then n3: put x "a": ok after 2.5 ms',
+      '    0.600 s  f1: partition of n1 | n2 n3 n4 n5 begins',
+      '    0.601 s  client 0 at n1: put x "b": outcome unknown after 300 ms (timeout)',
+      '    0.902 s  client 1 at n1: get x: ok after 1 ms, saw "\\u001bold"',
+      '    0.905 s  client 0 at n1: put x "c": failed after 1 ms (no-leader)',
+      '    0.950 s  a majority must serve without the others: n2 is cut off, n1 -> n3 is cut',
+      '    1.000 s  every fault ends, stopped nodes start again',
+      '    1.101 s  client 0 at n1: get x: never answered',
+      '  Found: Key "x" is not linearizable.',
+    ],
+  );
 });
 
 it('the description names nodes that stay down because their disk is lost or damaged', () => {

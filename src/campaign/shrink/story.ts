@@ -158,7 +158,7 @@ export function describeSteps(plan: Plan, history: readonly HistoryEvent[], { fi
   const healedAtMs = (history.find((event) => phaseOf(event) === 'heal')?.time ?? Number.POSITIVE_INFINITY) / 1e6;
   // A cluster that hangs may hold elections until its deadline.
   const ofElections = elections.map((election): Line => ({ ...election, likeness: election.atMs > healedAtMs ? 'election' : undefined }));
-  const all = [...ofElections, ...linesOf(plan, history, new Set(finding?.events))].sort((a, b) => a.atMs - b.atMs);
+  const all = [...ofElections, ...narrateHistory(plan, history, new Set(finding?.events))].sort((a, b) => a.atMs - b.atMs);
   const lines = folded(all).map(({ atMs, text }) => `  ${seconds(atMs).padStart(9)}  ${text}`);
   const left = lines.length - LINES_MAX;
   return left > 0 ? [...lines.slice(0, LINES_MAX), `  and ${left} more`] : lines;
@@ -197,7 +197,7 @@ function count(number: number, what: string): string {
   return `${number} ${what}${number === 1 ? '' : 's'}`;
 }
 
-function linesOf(plan: Plan, history: readonly HistoryEvent[], cited: ReadonlySet<number>): Line[] {
+function narrateHistory(plan: Plan, history: readonly HistoryEvent[], cited: ReadonlySet<number>): Line[] {
   const operations = new Map(pairOperations(history).map((each) => [each.invocation.index, each]));
   const effects = effectsOf(history);
   const open = new Set<string>();

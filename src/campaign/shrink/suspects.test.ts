@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FaultReport, FaultStep, ScenarioResult } from '../../core/index.ts';
 import { classesOfRun } from './failure-class.ts';
-import { evidenceIn, scenariosBehind, suspectsOf, turnsUntil } from './suspects.ts';
+import { evidenceIn, rankSuspects, scenariosBehind, turnsUntil } from './suspects.ts';
 import { aFinding, smallPlan } from './test-plans.ts';
 
 function ran(scenario: string, startsMs: readonly number[], place?: string): ScenarioResult {
@@ -20,7 +20,7 @@ const results = [
 const finding = { ...aFinding, when: { fromMs: 2900, toMs: 3500 }, scenarios: [{ name: 'c', place: 'db (stalls)' }] };
 
 it('suspects the named scenario at its place, then the nearest ones, and none that came later', () => {
-  expect(suspectsOf({ findings: [finding], results })).toEqual([
+  expect(rankSuspects({ findings: [finding], results })).toEqual([
     { name: 'c', place: 'db' },
     { name: 'c', place: 'cache' },
     { name: 'b' },
@@ -37,12 +37,12 @@ it('also suspects the scenario of a later finding of the same kind', () => {
   });
   const findings = [at(5500, 'd'), at(3500, 'c', 'another-rule'), at(2500, 'b')];
   const verdict = { results: { own: { verdict: 'invalid' as const, findings } }, scenarios: results };
-  expect(suspectsOf(evidenceIn(verdict, classesOfRun(verdict)))).toEqual([{ name: 'b' }, { name: 'd' }, { name: 'a' }]);
+  expect(rankSuspects(evidenceIn(verdict, classesOfRun(verdict)))).toEqual([{ name: 'b' }, { name: 'd' }, { name: 'a' }]);
 });
 
 it('suspects the last scenarios if the finding has no date', () => {
-  expect(suspectsOf({ findings: [aFinding], results }).slice(0, 2)).toEqual([{ name: 'd' }, { name: 'a' }]);
-  expect(suspectsOf({ findings: [aFinding], results: [] })).toEqual([]);
+  expect(rankSuspects({ findings: [aFinding], results }).slice(0, 2)).toEqual([{ name: 'd' }, { name: 'a' }]);
+  expect(rankSuspects({ findings: [aFinding], results: [] })).toEqual([]);
 });
 
 it('lists the scenarios until the suspect in their order', () => {

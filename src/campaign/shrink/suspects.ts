@@ -10,7 +10,7 @@ import {
   type Span,
 } from '../../core/index.ts';
 import { findingsInOrder, leadingFinding } from '../../findings/index.ts';
-import { type FailureClass, findingsOf } from './failure-class.ts';
+import { type FailureClass, findingsInClass } from './failure-class.ts';
 
 /** One time that a scenario ran at one place. */
 interface Attempt extends Span {
@@ -28,7 +28,7 @@ export interface Evidence {
 export function evidenceIn(verdict: Pick<RunVerdict, 'results' | 'scenarios'>, classes: readonly FailureClass[]): Evidence {
   const { results, scenarios = [] } = verdict;
   const first = leadingFinding(results)?.finding;
-  const alike = classes.flatMap((failure) => findingsOf(failure, results));
+  const alike = classes.flatMap((failure) => findingsInClass(failure, results));
   const inOrder = findingsInOrder(results).flatMap(({ finding }) => (alike.includes(finding) ? finding : []));
   return { findings: [...new Set([first ?? [], inOrder].flat())], results: scenarios };
 }
@@ -37,7 +37,7 @@ export function evidenceIn(verdict: Pick<RunVerdict, 'results' | 'scenarios'>, c
  * First the scenarios that the first finding names. Then, in turn, one that a later finding names, and one that ran near the first
  * finding: a later finding may be the same bug in a scenario that suits it better, or only a consequence.
  */
-export function suspectsOf({ findings: [first, ...later], results }: Evidence): ScenarioTurn[] {
+export function rankSuspects({ findings: [first, ...later], results }: Evidence): ScenarioTurn[] {
   if (first === undefined) return [];
   const named = (finding: Finding): ScenarioTurn[] =>
     bySuspicion(finding, results)
@@ -55,7 +55,7 @@ export function suspectsOf({ findings: [first, ...later], results }: Evidence): 
 export function turnsUntil({ findings: [first], results }: Evidence): ScenarioTurn[] {
   const [suspect] = first === undefined ? [] : bySuspicion(first, results);
   if (suspect === undefined) return [];
-  const earlier = attemptsOf(results).filter(({ fromMs }) => fromMs < suspect.fromMs);
+  const earlier = listAttempts(results).filter(({ fromMs }) => fromMs < suspect.fromMs);
   const turns = [...earlier, suspect].map(turnOf);
   return turns.filter((turn, i) => !isSameTurn(turn, turns[i + 1]));
 }
@@ -65,12 +65,12 @@ export function scenariosBehind(plan: Plan, { faults, scenarios = [] }: Pick<Run
   const left = faults.filter(({ id }) => faultStepOf(plan, id) !== undefined);
   const hasInjected = ({ fromMs, toMs, result }: Attempt): boolean =>
     left.some(({ scenario, beganAtMs = -1 }) => scenario === result.scenario && fromMs <= beganAtMs && beganAtMs <= toMs);
-  const attempts = attemptsOf(scenarios).filter((attempt) => plan.aims?.only !== undefined || hasInjected(attempt));
+  const attempts = listAttempts(scenarios).filter((attempt) => plan.aims?.only !== undefined || hasInjected(attempt));
   return [...new Set(attempts.map(({ result }) => result))];
 }
 
 function bySuspicion({ when, scenarios = [] }: Finding, results: readonly ScenarioResult[]): Attempt[] {
-  const attempts = attemptsOf(results);
+  const attempts = listAttempts(results);
   const endMs = attempts.at(-1)?.toMs ?? 0;
   const { fromMs, toMs } = when ?? { fromMs: endMs, toMs: endMs };
   const rank = ({ result }: Attempt): number => {
@@ -83,7 +83,7 @@ function bySuspicion({ when, scenarios = [] }: Finding, results: readonly Scenar
   return attempts.filter((attempt) => attempt.fromMs <= toMs).sort((a, b) => rank(a) - rank(b) || distanceMs(a) - distanceMs(b));
 }
 
-function attemptsOf(results: readonly ScenarioResult[]): Attempt[] {
+function listAttempts(results: readonly ScenarioResult[]): Attempt[] {
   return results.flatMap((result) => result.spans.map((span) => ({ ...span, result }))).sort((a, b) => a.fromMs - b.fromMs);
 }
 

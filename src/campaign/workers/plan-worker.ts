@@ -14,7 +14,7 @@ import {
 } from '../../run/index.ts';
 import type { RunResult } from '../campaign-result.ts';
 import { Gate } from '../gate/index.ts';
-import { type PlannedRuns, positionOf, type RunPosition } from '../planned-runs.ts';
+import { type PlannedRuns, type RunPosition, runPosition } from '../planned-runs.ts';
 import { openPool, type Pool } from './pool.ts';
 import { runInProcess } from './process.ts';
 
@@ -82,7 +82,9 @@ export function openPlanPool(options: PlanPoolOptions, uncaught: ReportUncaught)
   async function run(attempt: Attempt, signal: AbortSignal): Promise<RunResult> {
     const begun = { ...attempt, signal };
     active.add(begun);
-    const result = await carryOut(begun, options, uncaught).then(resultOf, (error: unknown) => brokenResult(begun, options, error));
+    const result = await carryOut(begun, options, uncaught).then(verdictToRunResult, (error: unknown) =>
+      brokenResult(begun, options, error),
+    );
     active.delete(begun);
     return result;
   }
@@ -93,7 +95,7 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
   const { index, remark, signal } = run;
   const { expansion, reproduce, scenarioBase } = runs.at(index);
   const { plan } = expansion;
-  const position = positionOf(runs, index);
+  const position = runPosition(runs, index);
   const gated = options.gated?.filter(({ name }) => name === plan.name) ?? [];
   const askGate: LocalRunOptions['askGate'] = (summary) => new Gate(gated).judgeAlone(summary);
   const expectsViolation = gated.some(({ expect }) => expect !== undefined);
@@ -171,10 +173,10 @@ function brokenResult({ index, dir }: ActiveRun, { runs, environment = {} }: Pla
       new Secrets(environment).mask(error instanceof Error ? error.message : String(error)),
     ),
   });
-  return dir === undefined ? { ...resultOf(verdict), startError: error } : resultOf({ ...verdict, noReport: true });
+  return dir === undefined ? { ...verdictToRunResult(verdict), startError: error } : verdictToRunResult({ ...verdict, noReport: true });
 }
 
-function resultOf(verdict: RunVerdict): RunResult {
+function verdictToRunResult(verdict: RunVerdict): RunResult {
   const { outcome, code = 'harness-failed', reason = 'the harness failed' } = verdict;
   return { run: summarize(verdict), verdict, ...(outcome === 'broken' && { failure: { code, message: reason } }) };
 }

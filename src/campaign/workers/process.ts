@@ -69,13 +69,13 @@ export async function runInProcess(job: WorkerJob, events: WorkerEvents): Promis
     send({ kind: 'interrupt', why });
     setTimeout(() => child.kill('SIGKILL'), END_MAX_MS + job.plan.limits.checkerBudgetMs).unref();
   });
-  const ending = await endOf(child);
+  const ending = await awaitProcessEnd(child);
   if (verdict !== undefined) return verdict;
   throw failure ?? new FaultlineError('worker-ended', `the worker process of the run ended without a verdict: ${ending}`);
 }
 
 /** How the process ended, once all its messages have arrived. Its output may stay open in a process that a module has started. */
-function endOf(child: ChildProcess): Promise<string> {
+function awaitProcessEnd(child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
     child.on('error', ({ message }) => resolve(message));
     child.once('exit', (code, signal) => {

@@ -33,7 +33,7 @@ function store(file: string, folders: readonly string[], suite: string | undefin
   const names = [...new Set(passed.map(({ plan = '' }) => plan))];
   const worldOf = (name: string): WorldName | undefined =>
     lineages.flat().find(({ record }) => record.entries.some((entry) => entry.name === name))?.record.world;
-  const entries = Object.fromEntries(names.flatMap((name) => entryOf(name, passed, worldOf(name))));
+  const entries = Object.fromEntries(names.flatMap((name) => baselineEntry(name, passed, worldOf(name))));
   if (names.length === 0)
     throw badInput(
       'no-baseline',
@@ -61,7 +61,7 @@ function asLastRun(found: readonly StoredCampaign[]): StoredCampaign[] {
   });
 }
 
-function entryOf(name: string, passed: readonly RunSummary[], world: WorldName = 'local'): (readonly [string, BaselineFigures])[] {
+function baselineEntry(name: string, passed: readonly RunSummary[], world: WorldName = 'local'): (readonly [string, BaselineFigures])[] {
   const ofEntry = passed.filter(({ plan }) => plan === name);
   // Only simulated runs have a digest.
   const figures = baselineOf(ofEntry, ofEntry.some(({ digest }) => digest !== undefined) ? 'simulated' : world);

@@ -49,7 +49,7 @@ export function listCommand(): Command {
       const chosen = what === undefined ? Object.keys(lists).filter((name) => json || name !== 'bugs') : [what];
       const text = chosen.every((name) => lists[name] !== undefined)
         ? formatLists(Object.fromEntries(chosen.map((name) => [name, lists[name]?.(systems) ?? []])), json)
-        : formatItems(itemsOf(chosen[0] ?? '', Object.keys(lists), systems), json);
+        : formatItems(requireListItems(chosen[0] ?? '', Object.keys(lists), systems), json);
       standardOutput.write(`${text}\n`);
     });
 }
@@ -112,7 +112,7 @@ async function systemsWith(path: string | undefined): Promise<Systems> {
   return from === undefined ? builtInSystems : (await openSystems([from])).systems;
 }
 
-function itemsOf(name: string, lists: readonly string[], systems: Systems): ReturnType<typeof lookUp> {
+function requireListItems(name: string, lists: readonly string[], systems: Systems): ReturnType<typeof lookUp> {
   const items = lookUp(name, systems);
   if (items.length > 0) return items;
   throw badInput(
@@ -167,7 +167,7 @@ export const catalogue: Readonly<Record<string, (systems?: Systems) => Catalogue
   bugs: (systems = builtInSystems) => bugsOf(systems).map(bugItem),
   workloads: (systems = builtInSystems) => eachOnce(systems, workloadsFor).map(workloadItem),
   faults: (systems = builtInSystems) =>
-    faultsOf(systems).flatMap(([, { drawn, family }]) =>
+    listFaultKinds(systems).flatMap(([, { drawn, family }]) =>
       Object.entries(drawn).map(([name, { description }]) => ({ name, description, more: sectionsOf(family.about) })),
     ),
   scenarios: (systems = builtInSystems) => [
@@ -183,7 +183,7 @@ export const catalogue: Readonly<Record<string, (systems?: Systems) => Catalogue
 };
 
 /** Faultline's kinds of faults, then those of each system. Two systems may use the same name. */
-export function faultsOf(systems: Systems): [kind: string, description: AnyFault][] {
+export function listFaultKinds(systems: Systems): [kind: string, description: AnyFault][] {
   return [...Object.entries(faultKinds), ...[...systems.values()].flatMap(({ catalog }) => describeFaults(catalog.faults))];
 }
 

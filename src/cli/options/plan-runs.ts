@@ -4,12 +4,12 @@ import { resolve } from 'node:path';
 import {
   baselineFileOf,
   deepSeedOf,
-  definitionOf,
   drawDeepPlan,
   drawLocalPlan,
   drawPlan,
   type ExploreStrategy,
   gatedEntries,
+  hashCampaignDefinition,
   lineageOf,
   type NewBaseline,
   outstandingRuns,
@@ -52,10 +52,11 @@ import { attachmentOf, chosenWorld } from './attach.ts';
 import { takeName } from './entry-names.ts';
 import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
 import { narrowedTo, narrowsToOne, onlyScenarioOf, selectionForScenarios, splitPlanByScenario } from './scenario-entries.ts';
-import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
+import { countShardRuns, rerunTemplate, SHARDS_MAX } from './shard.ts';
 import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans, withCurrentKnown } from './stored-plans.ts';
 import { hasScenarios, markOldBaselines, strategyOf } from './strategies.ts';
 import {
+  chooseCampaignWorld,
   fixedBy,
   knownOf,
   parsePositiveDuration,
@@ -64,7 +65,6 @@ import {
   sameArguments,
   splitList,
   subjectWithPlans,
-  worldOf,
 } from './subject.ts';
 
 /** Everything that one command runs, and the limits that apply. */
@@ -104,13 +104,13 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const arePlans = another !== undefined || paths.some(namesPlans);
   const subject = arePlans ? subjectOfPlans(paths) : await subjectWithPlans(suite, flags, wanted);
   if (subject.entries.length === 0) requireUnchangedPlans(flags, entryFlags);
-  const world = worldOf(subject, chosenWorld(flags));
+  const world = chooseCampaignWorld(subject, chosenWorld(flags));
   await enterWorld(world);
   const stored = await storedEntries(subject, flags);
   const ofSuite = flags.updateBaseline === true ? subject.entries : markOldBaselines(subject.entries, subject.systems, flags, world);
   const entries = [...stored, ...ofSuite.map((entry) => withVariables(entry, Object.keys(environment)))];
   requireListableRuns(entries, flags, world);
-  const definition = definitionOf(entries, { kind: 'run', world, strategy: flags.explore });
+  const definition = hashCampaignDefinition(entries, { kind: 'run', world, strategy: flags.explore });
   const isContinuing = flags.lastFailed === true;
   const all = isContinuing ? lastJobsOf(entries, subject.name, flags, world, definition) : jobsOf(entries, flags, world);
   const selected = selectRuns(all, flags);
@@ -142,7 +142,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const runOf = (job: Job): PlannedRun => ({
     expansion: isStored(job.entry) ? job.entry.expand() : expand(job),
     reproduce: reproducer(paths, { ...narrowedTo(job.entry, flags), ...defined({ explore: job.explore }) }, isSingle, job, world),
-    scenarioBase: scenarioBaseOf(paths, flags, subject.entries, job, world),
+    scenarioBase: scenarioBaseCommand(paths, flags, subject.entries, job, world),
     strategy: isStored(job.entry) ? undefined : strategyOfJob(job, flags, world),
   });
   const { grep, grepInvert, seed: seeds, repeat } = flags;
@@ -273,11 +273,11 @@ function jobsOf(entries: readonly SuiteEntry[], flags: RunFlags, world: WorldNam
 }
 
 function repeated(jobs: readonly Job[], flags: RunFlags, world: WorldName): Job[] {
-  return jobs.flatMap((job) => new Array<Job>(timesOf(job.entry, flags, world)).fill(job));
+  return jobs.flatMap((job) => new Array<Job>(repeatCount(job.entry, flags, world)).fill(job));
 }
 
 /** In the simulation the same plan gives the same run, so it is repeated only on request. */
-function timesOf(entry: SuiteEntry, { repeat }: RunFlags, world: WorldName): number {
+function repeatCount(entry: SuiteEntry, { repeat }: RunFlags, world: WorldName): number {
   return repeat ?? (worldNamed(world).deterministic ? 1 : entry.repeat);
 }
 
@@ -286,7 +286,7 @@ function reproducer(paths: readonly string[], flags: RunFlags, single: boolean, 
   const more: (readonly [string, string | number | undefined])[] = [
     ['--world', flags.world],
     ['--seed', isStored(job.entry) ? undefined : job.seed],
-    ['--grep', single ? undefined : patternOf(job)],
+    ['--grep', single ? undefined : exactGrepPattern(job)],
     ['--repeat', !worldNamed(world).deterministic && job.entry.repeat > 1 ? 1 : undefined],
     ...variables(flags),
   ];
@@ -299,7 +299,7 @@ function stopOption({ stopOnViolation }: Pick<RunFlags, 'stopOnViolation'>): str
 }
 
 /** The command to which `--scenario` is added to run a scenario of this run alone. Undefined if that needs the run's stored plan. */
-export function scenarioBaseOf(
+export function scenarioBaseCommand(
   paths: readonly string[],
   flags: SubjectFlags & Partial<Pick<RunFlags, 'world' | 'env' | 'stopOnViolation'>>,
   entries: readonly SuiteEntry[],
@@ -394,7 +394,7 @@ async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign>
           expansion: each,
           reproduce: () => commandWith(each.plan.aims?.only?.name),
         }));
-  const definition = definitionOf([], scenario === undefined ? plan : { plan, scenario, ...defined({ limitMs }) });
+  const definition = hashCampaignDefinition([], scenario === undefined ? plan : { plan, scenario, ...defined({ limitMs }) });
   return {
     suite: scenario === undefined ? plan.name : takeName(plan.name, new Set(), '-scenarios'),
     file,
@@ -416,20 +416,20 @@ interface Job {
 }
 
 /** `ENTRY seed N`: the text that patterns are matched with. */
-function titleOf({ entry, seed }: Job): string {
+function jobTitle({ entry, seed }: Job): string {
   return `${entry.name} seed ${seed}`;
 }
 
 /** A pattern for `--grep` that matches only this run: names of entries are unique. */
-export function patternOf(job: Job): string {
-  return `^${titleOf(job).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`;
+export function exactGrepPattern(job: Job): string {
+  return `^${jobTitle(job).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`;
 }
 
 /**
  * The runs that match the patterns, before they are split into shards. Throws if there are none: running nothing must not look like a pass.
  */
 function selectRuns(jobs: readonly Job[], flags: SelectionFlags): Job[] {
-  const selected = matching(jobs, titleOf, flags);
+  const selected = matching(jobs, jobTitle, flags);
   if (selected.length > 0) return selected;
   throw nothingSelected([...new Set(jobs.map(({ entry }) => entry))], `none of ${jobs.length} runs`, flags, '"ENTRY seed N"');
 }
@@ -480,13 +480,13 @@ export function requireFewRuns(runCount: number, shard: Shard | undefined): void
 /** Refuses too many runs before they are listed. What patterns and `--last-failed` select is known only afterwards. */
 function requireListableRuns(entries: readonly SuiteEntry[], flags: RunFlags, world: WorldName): void {
   const seeds = flags.seed === undefined ? undefined : parseSeeds(flags.seed, '--seed');
-  const total = entries.reduce((sum, entry) => sum + ((seeds ?? entry.seeds)?.length ?? 1) * timesOf(entry, flags, world), 0);
+  const total = entries.reduce((sum, entry) => sum + ((seeds ?? entry.seeds)?.length ?? 1) * repeatCount(entry, flags, world), 0);
   if (total > LISTED_RUNS_MAX)
     throw badInput(
       'too-many-runs',
       `expected at most ${LISTED_RUNS_MAX} runs (entries x seeds x repeat) in all shards and ${RUNS_MAX} in each, got ${total}; use \`faultline sim\` for many seeds`,
     );
-  if ((flags.grep ?? flags.grepInvert ?? flags.lastFailed) === undefined) requireFewRuns(shareOf(total, flags.shard), flags.shard);
+  if ((flags.grep ?? flags.grepInvert ?? flags.lastFailed) === undefined) requireFewRuns(countShardRuns(total, flags.shard), flags.shard);
 }
 
 /**

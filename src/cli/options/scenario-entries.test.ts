@@ -2,7 +2,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { planNameLengthMax } from '../../core/index.ts';
 import { makeFolder } from '../../test-resources.ts';
 import type { RunFlags } from './options.ts';
-import { subjectOf } from './subject.ts';
+import { subjectWithoutPlans } from './subject.ts';
 import { planSimulated, plansOf, writeEntries } from './test-planning.ts';
 
 const folder = makeFolder();
@@ -11,7 +11,7 @@ const suite = (...entries: string[]) => writeEntries(folder.path, ...entries);
 const two = 'deposed-leader,figure-eight';
 
 async function entriesOf(flags: Partial<RunFlags>, file?: string) {
-  return (await subjectOf(file, { bug: [], ...flags }, 'local')).entries;
+  return (await subjectWithoutPlans(file, { bug: [], ...flags }, 'local')).entries;
 }
 
 describe('--scenario', () => {

@@ -16,7 +16,7 @@ export function parseShard(text: string, environment: Environment = process.env)
 }
 
 /** How many of `total` runs belong to the shard. */
-export function shareOf(total: number, shard: Shard | undefined): number {
+export function countShardRuns(total: number, shard: Shard | undefined): number {
   return shard === undefined ? total : Math.floor((total - shard.index) / shard.count) + 1;
 }
 

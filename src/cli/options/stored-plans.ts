@@ -68,7 +68,7 @@ export async function storedEntries(subject: Subject, flags: RunFlags): Promise<
     const name = takeName(`${suite}-${parse(file).name}`, taken);
     // The variables may be meant for other runs of the campaign.
     const env = worldNamed(flags.world ?? plan.world).realProcesses ? flags.env : [];
-    return entryOf(expandStored(withCurrentKnown({ ...plan, name }, known), systems, { ...flags, env }), plans);
+    return storedPlanEntry(expandStored(withCurrentKnown({ ...plan, name }, known), systems, { ...flags, env }), plans);
   });
 }
 
@@ -96,7 +96,7 @@ export function expandStored(stored: Plan, systems: Systems, flags: RunFlags): E
   return resolvePlan({ ...plan, build: buildId(), checkers, system }, systems);
 }
 
-function entryOf(expansion: Expansion, { files: _, gate, ...ofSuite }: SuitePlans): StoredEntry {
+function storedPlanEntry(expansion: Expansion, { files: _, gate, ...ofSuite }: SuitePlans): StoredEntry {
   const storedPlan = portablePlan(expansion.plan);
   const { name, system, workload, load, phases, limits, seed } = storedPlan;
   return {

@@ -4,7 +4,7 @@ import { strategyOfSeed, writeBaseline } from '../../campaign/index.ts';
 import { makeFolder } from '../../test-resources.ts';
 import type { RunFlags } from './options.ts';
 import { simStrategiesOf } from './strategies.ts';
-import { subjectOf } from './subject.ts';
+import { subjectWithoutPlans } from './subject.ts';
 import { plansOf, writeEntries } from './test-planning.ts';
 
 const folder = makeFolder();
@@ -54,7 +54,7 @@ it.each<[Partial<RunFlags>, string | undefined, string]>([
   [{}, 'nemesis: { faults: [partition] }', 'swarm swarm swarm'],
 ])('sim --seeds 3..5 with %j and the entry %s uses %s', async (options, text, expected) => {
   const flags = { bug: [], ...options };
-  const { entries, systems } = await subjectOf(text && suite(text), flags, 'simulated');
+  const { entries, systems } = await subjectWithoutPlans(text && suite(text), flags, 'simulated');
   const strategies = entries.map((entry) => simStrategiesOf(entry, flags, { systems, isBuiltIn: text === undefined, firstSeed: 3 }));
   expect(strategies.flatMap((each) => [3, 4, 5].map((seed) => strategyOfSeed(each, seed))).join(' ')).toBe(expected);
 });

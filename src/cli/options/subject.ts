@@ -29,7 +29,7 @@ import {
   attachedSystems,
   builtInSystems,
   checkersFor,
-  checkersOf,
+  customCheckers,
   defaultSystemName,
   directedEntry,
   faultSupport,
@@ -84,7 +84,7 @@ export interface Subject {
 }
 
 /** Like `subjectWithPlans`, for the commands that run no stored plans. */
-export async function subjectOf(suite: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
+export async function subjectWithoutPlans(suite: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
   const { plans, ...subject } = await subjectWithPlans(suite, flags, world);
   if (plans === undefined) return subject;
   if (subject.entries.length === 0)
@@ -151,7 +151,7 @@ export function withKnown(entry: SuiteEntry, known: readonly KnownFinding[]): Su
 }
 
 /** The world of a campaign: the chosen one, or else `local`, unless one of its systems needs more. */
-export function worldOf({ entries, systems }: Pick<Subject, 'entries' | 'systems'>, chosen: WorldName | undefined): WorldName {
+export function chooseCampaignWorld({ entries, systems }: Pick<Subject, 'entries' | 'systems'>, chosen: WorldName | undefined): WorldName {
   const wanted = chosen ?? 'local';
   const demanding = entries
     .flatMap((entry) => findSystem(systems, entry.system) ?? [])
@@ -294,7 +294,7 @@ export function knownNames(
       bugs: system.catalog.variants.map(({ name }) => name),
       roles: targetsOf(system),
       workloads: (system.catalog.workloads ?? []).map(({ name }) => name),
-      checkers: checkersOf(system).map(({ name }) => name),
+      checkers: customCheckers(system).map(({ name }) => name),
       ...(nodes && defined({ nodes, defaultWorkload: defaultWorkloadOf(system) })),
     });
   }

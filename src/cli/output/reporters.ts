@@ -99,7 +99,7 @@ export function outputForPeople(reporters: readonly Reporter[]): { write(text: s
 }
 
 /** The summary of a campaign, for the end of a job's log and for a file. */
-export function textsOf(format: (options: TerminalOptions) => string, verbose?: boolean): CampaignTexts {
+export function formatCampaignTexts(format: (options: TerminalOptions) => string, verbose?: boolean): CampaignTexts {
   return {
     summary: `\n${unfolded(escapeForLog(format(terminalStyle(verbose))))}`,
     fileText: () => format({ ...terminalStyle(verbose), color: false }),
@@ -110,7 +110,7 @@ export function textsOf(format: (options: TerminalOptions) => string, verbose?: 
 export function textsOfRuns(document: CampaignDocument, verbose?: boolean, wereShown = false): CampaignTexts {
   const shown = { ...document, summary: { ...document.summary, runs: document.summary.runs.map(withRelativeDir) } };
   const unshown = wereShown ? [] : shown.summary.runs;
-  return textsOf((options) => formatScenarioRuns(unshown, options) + formatRuns(shown, options), verbose);
+  return formatCampaignTexts((options) => formatScenarioRuns(unshown, options) + formatRuns(shown, options), verbose);
 }
 
 /** The texts of a campaign for people. */

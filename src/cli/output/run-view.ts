@@ -17,7 +17,7 @@ import {
   scenarioLineFormat,
   type TerminalOptions,
 } from '../../report/index.ts';
-import { epochNameOf, type RunProgress, summarize } from '../../run/index.ts';
+import { type RunProgress, recordedEpochName, summarize } from '../../run/index.ts';
 import { canFold, escapeForLog, folded, withRelativeDir } from './job-log.ts';
 import type { Progress } from './progress.ts';
 import { terminalStyle } from './terminal-style.ts';
@@ -93,7 +93,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         okPerSecond: Math.round(okPerSecond),
         ops: { ok, fail, info },
         faults: faults.map((title) => ({ kind: title, target: [] })),
-        ...leaderOf(state, epochName),
+        ...leaderProgress(state, epochName),
         findingCount: findings,
       },
       lineStyle,
@@ -104,7 +104,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
     observer: {
       started({ plan, strategy, number, count }, dir) {
         startedAt = Date.now();
-        epochName = epochNameOf(plan);
+        epochName = recordedEpochName(plan);
         lastTick = { at: startedAt, ok: 0 };
         total = count;
         if (isQuiet(plan)) {
@@ -178,7 +178,7 @@ function describeSubject(plan: Plan, faults: string): string {
   return `${cluster}${bug}, workload ${plan.workload.name}, ${faults}${world}`;
 }
 
-function leaderOf({ leader, reportsRoles }: RunProgress, epochName: string): Pick<ProgressState, 'leader'> {
+function leaderProgress({ leader, reportsRoles }: RunProgress, epochName: string): Pick<ProgressState, 'leader'> {
   if (leader === undefined) return reportsRoles ? {} : { leader: null };
   return { leader: { node: leader.node, ...(leader.epoch === undefined ? {} : { epoch: `${epochName} ${leader.epoch}` }) } };
 }

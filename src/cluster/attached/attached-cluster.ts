@@ -81,7 +81,7 @@ export async function openAttachedCluster(options: AttachedOptions): Promise<Att
     outageOf: (node) => parts.outages.of(node),
     explainMissedProcess: (node) => `\`pid\` in ${attachment.file} must name the process that serves for ${node}, or an ancestor of it.`,
     logTimeOf: (node, line) => nodes.get(node)?.log.timeOf(line),
-    remarks: () => remarksOf(parts),
+    remarks: () => attachmentRemarks(parts),
     loss: () => parts.loss,
     hasWholeLogs: () => attachment.logs !== undefined && [...nodes.values()].every(({ log }) => log.endedBy === undefined),
     drive: (main, done) => drive.run((finish) => (parts.loss === undefined ? main(finish) : finish(parts.loss)), done),
@@ -162,7 +162,7 @@ function onNode<Result>(
   callBack(found === undefined ? Promise.reject(unknownNode(node, [...nodes.keys()])) : act(found), drive.bound(done));
 }
 
-function remarksOf({ options: { attachment }, nodes, keyPrefix }: AttachedParts): string[] {
+function attachmentRemarks({ options: { attachment }, nodes, keyPrefix }: AttachedParts): string[] {
   const all = [...nodes.values()];
   const returned = all.filter(({ earlyReturnCount }) => earlyReturnCount > 0).map(({ name }) => name);
   const ofSupervisor = `something else started ${returned.join(', ')} again after a kill, which ended those faults early. For long outages, let \`kill\` stop the supervisor too`;

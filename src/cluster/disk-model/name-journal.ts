@@ -88,7 +88,7 @@ export class NameJournal<Change> {
 
   add(change: Change, entries: readonly NameEntry[] = []): void {
     const directories = entries.flatMap(({ directory, before, after }) => (before === after ? [] : directory.number));
-    this.#pending.push({ change, atMs: this.#now(), directories, ...orderOf(this.#isPosix ? entries : []) });
+    this.#pending.push({ change, atMs: this.#now(), directories, ...orderingConstraints(this.#isPosix ? entries : []) });
     this.#changeCount += 1;
     this.commit(this.#changeCount - this.#pendingMax);
   }
@@ -155,7 +155,7 @@ export class NameJournal<Change> {
  * A name is taken only from the file that has got it, and is given again only when its file has moved away. A move to another directory
  * stays in order with the creation and the removal of both. So no power cut leaves a renamed file without a name.
  */
-function orderOf(entries: readonly NameEntry[]): Order {
+function orderingConstraints(entries: readonly NameEntry[]): Order {
   const directories = [...new Set(entries.map(({ directory }) => directory.number))];
   const subdirectories = entries.flatMap(({ before, after }) => [before, after].flatMap((node) => (node?.isDirectory ? node.number : [])));
   const ofMove = directories.length < 2 ? [] : [...directories, ...(subdirectories.length > 0 ? ['tree'] : [])];

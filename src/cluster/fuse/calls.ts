@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import type { FileOperation, Ms } from '../../core/index.ts';
 import { needsBlock, type Range } from '../disk-model/index.ts';
-import { type Attributes, type Inode, type Owner, type Place, pathOf } from './inode.ts';
+import { type Attributes, type Inode, type Owner, type Place, pathFromRoot } from './inode.ts';
 import type { Allocation, Volume } from './volume.ts';
 
 /** A name in the directory with this number. */
@@ -40,7 +40,7 @@ export function applyCall(volume: Volume, call: VolumeCall, atMs: Ms): Inode {
   volume.wallNs = BigInt(atMs) * 1_000_000n;
   if (call.type === 'create') {
     const { at, mode, owner, target = '' } = call;
-    const created = at === undefined ? volume.createUnnamed(mode, owner) : volume.create(placeOf(volume, at), mode, owner);
+    const created = at === undefined ? volume.createUnnamed(mode, owner) : volume.create(resolvePlace(volume, at), mode, owner);
     created.target = target;
     if (needsBlock(mode, target)) created.file.occupy(0, 1);
     return created;
@@ -48,14 +48,14 @@ export function applyCall(volume: Volume, call: VolumeCall, atMs: Ms): Inode {
   const inode = volume.inode('inode' in call ? call.inode : call.at.directory);
   switch (call.type) {
     case 'link':
-      volume.link(placeOf(volume, call.at), inode);
+      volume.link(resolvePlace(volume, call.at), inode);
       break;
     case 'remove':
-      volume.remove(placeOf(volume, call.at));
+      volume.remove(resolvePlace(volume, call.at));
       break;
     case 'rename':
     case 'exchange':
-      volume[call.type](placeOf(volume, call.from), placeOf(volume, call.at));
+      volume[call.type](resolvePlace(volume, call.from), resolvePlace(volume, call.at));
       break;
     case 'write':
       volume.write(inode, call.offset, call.bytes, call.isDirect);
@@ -90,14 +90,14 @@ export function applyCall(volume: Volume, call: VolumeCall, atMs: Ms): Inode {
 }
 
 /** The call as people name it, before it is carried out. Undefined if it is no point at which a program is crashed. */
-export function operationOf(volume: Volume, call: VolumeCall): FileOperation | undefined {
-  const named = (at: Name): string => pathOf(placeOf(volume, at));
+export function classifyVolumeCall(volume: Volume, call: VolumeCall): FileOperation | undefined {
+  const named = (at: Name): string => pathFromRoot(resolvePlace(volume, at));
   if (call.type === 'create')
     return call.at && { call: (call.mode & constants.S_IFMT) === constants.S_IFDIR ? 'mkdir' : 'create', file: named(call.at) };
   if ('from' in call && 'at' in call) return { call: 'rename', from: named(call.from), file: named(call.at) };
   if ('at' in call) return { call: call.type, file: named(call.at) };
   const inode = volume.inode(call.inode);
-  const path = inode.place === undefined ? '(unnamed file)' : `${pathOf(inode.place)}${inode.links === 0 ? ' (deleted)' : ''}`;
+  const path = inode.place === undefined ? '(unnamed file)' : `${pathFromRoot(inode.place)}${inode.links === 0 ? ' (deleted)' : ''}`;
   const file = inode === volume.root ? '.' : path;
   switch (call.type) {
     case 'write':
@@ -120,6 +120,6 @@ export function operationOf(volume: Volume, call: VolumeCall): FileOperation | u
   }
 }
 
-function placeOf(volume: Volume, { directory, name }: Name): Place {
+function resolvePlace(volume: Volume, { directory, name }: Name): Place {
   return { directory: volume.inode(directory), name };
 }

@@ -114,7 +114,7 @@ export interface Place {
 }
 
 /** For people: the path from the root of the disk. */
-export function pathOf(place: Place | undefined): string {
+export function pathFromRoot(place: Place | undefined): string {
   const names: string[] = [];
   for (let at = place; at !== undefined; at = at.directory.place) names.unshift(at.name);
   return Buffer.from(names.join('/'), 'latin1').toString();

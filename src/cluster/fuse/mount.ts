@@ -19,7 +19,7 @@ export function canMountFuse(): true | string {
 /** Mounts a file system on the folder, and returns the descriptor from which its requests are read. */
 export function mountFuse(folder: string): number {
   const device = openSync(DEVICE, 'r+');
-  const failure = failureOf(mountCommand(folder), device);
+  const failure = tryMountCommand(mountCommand(folder), device);
   if (failure === undefined) return device;
   closeSync(device);
   throw new Error(`could not mount a FUSE disk on ${folder}: ${failure}`);
@@ -36,7 +36,7 @@ function tryToMount(): true | string {
   // The device must be opened in the user namespace of the mount. The mount ends with its namespace.
   const script = `exec "$@" 3<>${DEVICE}`;
   const user = process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps'];
-  const failure = failureOf(['unshare', ...user, '--mount', '/bin/sh', '-c', script, 'sh', ...mountCommand(tmpdir())], 'ignore');
+  const failure = tryMountCommand(['unshare', ...user, '--mount', '/bin/sh', '-c', script, 'sh', ...mountCommand(tmpdir())], 'ignore');
   if (failure === undefined) return true;
   const needs = 'That needs Linux 4.18, util-linux, and permission to mount in a user namespace; in Docker, --privileged';
   return `Faultline could not mount a FUSE disk (${failure}). ${needs}`;
@@ -48,7 +48,7 @@ function mountCommand(folder: string): string[] {
   return ['mount', '--internal-only', '--no-mtab', '--no-canonicalize', '-t', 'fuse', '-o', options, 'faultline', folder];
 }
 
-function failureOf([file = '', ...args]: readonly string[], device: number | 'ignore'): string | undefined {
+function tryMountCommand([file = '', ...args]: readonly string[], device: number | 'ignore'): string | undefined {
   const env = { PATH: `${process.env['PATH'] ?? ''}:/usr/bin:/bin` };
   const stdio = ['ignore', 'ignore', 'pipe', device] as const;
   const { status, stderr, error } = spawnSync(file, args, { stdio: [...stdio], encoding: 'utf8', env, timeout: MOUNT_MAX_MS });

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type FileOperation, getOrInsert, type Ms } from '../../core/index.ts';
 import { BLOCK_BYTES, Blocks, type DiskError, needsBlock, pagesOf, type Range } from '../disk-model/index.ts';
-import { applyCall, type Name, operationOf, type VolumeCall } from './calls.ts';
+import { applyCall, classifyVolumeCall, type Name, type VolumeCall } from './calls.ts';
 import type { FaultyDisk } from './faulty-disk.ts';
 import { type Attributes, type Inode, Refusal, refuse } from './inode.ts';
 import { NodeIds } from './node-ids.ts';
@@ -258,7 +258,7 @@ export class Session {
 
   /** Lets the watches see the call. Throws `held` if the call must wait, so nothing may have changed before. */
   #admit(call: VolumeCall): { readonly operation: FileOperation | undefined; readonly error?: DiskError | undefined } {
-    const operation = operationOf(this.#volume, call);
+    const operation = classifyVolumeCall(this.#volume, call);
     const effect = operation && this.#watchers.watched.meet(operation);
     if (effect === 'hold') throw held;
     return { operation, error: effect };
@@ -332,7 +332,7 @@ export class Session {
     let error: DiskError | undefined;
     for (const end of ends) {
       const part = { ...call, offset: offset + count, bytes: bytes.subarray(count, end) };
-      const admitted = isMapped ? { operation: operationOf(this.#volume, part), error } : this.#admit(part);
+      const admitted = isMapped ? { operation: classifyVolumeCall(this.#volume, part), error } : this.#admit(part);
       const room = admitted.error === undefined ? inode.file.roomAt(part.offset, part.bytes.length) : 0;
       error = admitted.error ?? (room < part.bytes.length && !isMapped && this.#disk.deniesSpace() ? 'ENOSPC' : undefined);
       const written = error === undefined ? part.bytes : part.bytes.subarray(0, room);

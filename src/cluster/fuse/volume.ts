@@ -23,7 +23,7 @@ import {
   Space,
 } from '../disk-model/index.ts';
 import { BackingFiles, type FileStore } from './backing-files.ts';
-import { type Attributes, Inode, type Owner, type Place, pathOf, refuse } from './inode.ts';
+import { type Attributes, Inode, type Owner, type Place, pathFromRoot, refuse } from './inode.ts';
 
 /** Real programs rely on a sector being written whole or not at all, as PostgreSQL does for its control file. */
 export const SECTOR_BYTES = 512;
@@ -188,7 +188,7 @@ export class Volume {
   create(place: Place, mode: number, owner: Owner): Inode {
     if (this.find(place) !== undefined) refuse('EEXIST');
     const inode = this.createUnnamed(mode, owner);
-    this.#changeNames(`create ${pathOf(place)}`, [place, inode]);
+    this.#changeNames(`create ${pathFromRoot(place)}`, [place, inode]);
     inode.bornMark = inode.nameMark;
     return inode;
   }
@@ -201,13 +201,13 @@ export class Volume {
 
   link(place: Place, inode: Inode): void {
     if (this.find(place) !== undefined) refuse('EEXIST');
-    this.#changeNames(`link ${pathOf(place)}`, [place, inode]);
+    this.#changeNames(`link ${pathFromRoot(place)}`, [place, inode]);
   }
 
   remove(place: Place): void {
     const inode = this.find(place) ?? refuse('ENOENT');
     if (inode.entries.size > 0) refuse('ENOTEMPTY');
-    this.#changeNames(`remove ${pathOf(place)}`, [place, undefined]);
+    this.#changeNames(`remove ${pathFromRoot(place)}`, [place, undefined]);
   }
 
   rename(from: Place, to: Place): void {
@@ -215,14 +215,14 @@ export class Volume {
     if ((this.find(to)?.entries.size ?? 0) > 0) refuse('ENOTEMPTY');
     // On btrfs, the sync of the new directory stores the new name, and leaves the old one.
     if (this.#options.fileSystem === 'posix' && from.directory !== to.directory && !inode.isDirectory)
-      this.#changeNames(`link ${pathOf(to)}`, [from, inode], [to, inode]);
-    this.#changeNames(`rename ${pathOf(from)} to ${pathOf(to)}`, [from, undefined], [to, inode]);
+      this.#changeNames(`link ${pathFromRoot(to)}`, [from, inode], [to, inode]);
+    this.#changeNames(`rename ${pathFromRoot(from)} to ${pathFromRoot(to)}`, [from, undefined], [to, inode]);
   }
 
   exchange(one: Place, other: Place): void {
     const first = this.find(one) ?? refuse('ENOENT');
     const second = this.find(other) ?? refuse('ENOENT');
-    this.#changeNames(`exchange ${pathOf(one)} and ${pathOf(other)}`, [one, second], [other, first]);
+    this.#changeNames(`exchange ${pathFromRoot(one)} and ${pathFromRoot(other)}`, [one, second], [other, first]);
   }
 
   read(inode: Inode, offset: number, size: number): Uint8Array {
@@ -325,7 +325,7 @@ export class Volume {
     const isSynced = ({ mark, needsOwnSync }: NameChange): boolean => mark <= this.#syncedMark && !needsOwnSync;
     const renamed = late.flatMap(({ entries }) => entries.flatMap(({ after }) => after ?? []));
     const affected = new Set([...this.#dirty.keys(), ...renamed]);
-    const before = [...affected].map((inode) => ({ inode, file: pathOf(inode.place), wasNamed: inode.links > 0 }));
+    const before = [...affected].map((inode) => ({ inode, file: pathFromRoot(inode.place), wasNamed: inode.links > 0 }));
     for (const { entries } of late.toReversed())
       for (const { place, before, after } of entries.toReversed()) if (this.find(place) === after) setEntry(place, before);
     for (const { entries } of late.filter(isSynced)) for (const { place, after } of entries) setEntry(place, after);

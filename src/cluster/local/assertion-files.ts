@@ -52,7 +52,7 @@ export class AssertionFiles {
     try {
       for (const [node, folder] of this.#folders)
         for (const name of readdirSync(folder).filter((each) => each === 'sdk.jsonl' || ofStart.test(each))) {
-          const last = linesOf(join(folder, name));
+          const last = readAssertionLines(join(folder, name));
           const kept = new Set(last);
           const overwritten = [...(this.#seen.get(join(folder, name)) ?? [])].filter((line) => !kept.has(line));
           appendFileSync(logOf(node), [`--- ${node}, assertions in ${name} ---`, ...overwritten, ...last].join('\n'));
@@ -66,11 +66,11 @@ export class AssertionFiles {
   #read(file: string): void {
     if (statSync(file).size > FOLLOWED_BYTES_MAX) return;
     const seen = getOrInsert(this.#seen, file, () => new Set<string>());
-    for (const line of linesOf(file)) if (parseJson(line) !== undefined) seen.add(line);
+    for (const line of readAssertionLines(file)) if (parseJson(line) !== undefined) seen.add(line);
   }
 }
 
 /** A process that goes on writing after another has truncated the file leaves a hole of zeros. */
-function linesOf(file: string): string[] {
+function readAssertionLines(file: string): string[] {
   return readFileSync(file, 'utf8').split(/[\n\0]+/);
 }

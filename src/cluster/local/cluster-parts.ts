@@ -29,7 +29,7 @@ import { followTraces, type NodeOutputs, openNodeOutputs, type TraceFollower } f
 import type { Machines, MachinesOptions } from './machines.ts';
 import { NodeAddresses } from './node-addresses.ts';
 import { createNodeClocks, type NodeClocks } from './node-clocks.ts';
-import { foldersOf, type KeptCluster, type NodeContext, type NodeSecrets } from './node-context.ts';
+import { type KeptCluster, type NodeContext, type NodeSecrets, nodeFolders } from './node-context.ts';
 import { createNodeDisks, type NodeDisks } from './node-disks.ts';
 import { createWorkFolder, findNodeUser, outsideWorkOf } from './node-user.ts';
 import { Outages } from './outages.ts';
@@ -172,7 +172,7 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
       scratch,
       dialled,
       failed: base.drive.abandon,
-      dataFolderOf: (node) => foldersOf(node, workFolder).dataFolder,
+      dataFolderOf: (node) => nodeFolders(node, workFolder).dataFolder,
       assertionsFolderOf: (node) => assertions.folderOf(node),
     });
     if (base.separateClocks === true) {

@@ -94,7 +94,7 @@ export async function openDiskImage(folder: string, image: string, fileSystem?: 
     close,
     async freeze() {
       await close();
-      bytesBefore = sizeOf(folder);
+      bytesBefore = sumFileBytes(folder);
       await command('cp', ['--sparse=auto', '--reflink=auto', image, frozen]);
     },
     async restore() {
@@ -103,7 +103,7 @@ export async function openDiskImage(folder: string, image: string, fileSystem?: 
       rmSync(image);
       renameSync(frozen, image);
       await mount(before);
-      return Math.max(0, bytesBefore - sizeOf(folder));
+      return Math.max(0, bytesBefore - sumFileBytes(folder));
     },
     async fill() {
       const { bavail, bsize } = statfsSync(folder);
@@ -147,7 +147,7 @@ function appendUntilFull(file: string, bytes: Uint8Array): void {
   }
 }
 
-function sizeOf(folder: string): number {
+function sumFileBytes(folder: string): number {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name !== FILLER);
   const files = names.map((name) => lstatSync(join(folder, name)));
   return files.reduce((sum, stat) => sum + (stat.isFile() ? stat.size : 0), 0);

@@ -38,7 +38,7 @@ export interface LineProcess {
 /** Throws if the program cannot be started. */
 export function startLineProcess(options: LineProcessOptions): LineProcess {
   const { name, command, runId, filter } = options;
-  const file = pathOf(command);
+  const file = resolveExecutable(command);
   const runFolder = resolve(options.runFolder);
   const clock = processClock();
   mkdirSync(runFolder, { recursive: true });
@@ -88,7 +88,7 @@ export function startLineProcess(options: LineProcessOptions): LineProcess {
   };
 }
 
-function pathOf({ file, cwd }: LineProcessOptions['command']): string {
+function resolveExecutable({ file, cwd }: LineProcessOptions['command']): string {
   const isPath = file.includes('/');
   const path = isPath ? resolve(cwd, file) : findProgram(file);
   if (path !== undefined && isProgram(path)) return path;

@@ -6,7 +6,7 @@ import type { Connection, Json, NodeLaunch, Program, Reply, System, TraceItem } 
 import { resolved } from '../../system/test-resolve.ts';
 import { deadline } from '../../test-wait.ts';
 import type { NodeDeath } from '../cluster.ts';
-import { clocksOf } from '../index.ts';
+import { clocksOrFailing } from '../index.ts';
 import { createLocalCluster, type LocalCluster } from './index.ts';
 import { findProcessesOfRun } from './process-tree.ts';
 import { readThreadStates, readVariable } from './procfs.ts';
@@ -280,7 +280,9 @@ describe('a local cluster', () => {
   it('refuses faults of clocks, misdirected writes, and full disks if the nodes have no disks of their own', async () => {
     const { cluster } = await openRun();
     const refused = { code: 'platform-unsupported' };
-    await expect(completed((done) => clocksOf(cluster).skew('n1', { offsetMs: 5, driftPpm: 0 }, done))).rejects.toMatchObject(refused);
+    await expect(completed((done) => clocksOrFailing(cluster).skew('n1', { offsetMs: 5, driftPpm: 0 }, done))).rejects.toMatchObject(
+      refused,
+    );
     for (const rule of [{ kind: 'misdirect' }, { kind: 'fail', error: 'ENOSPC' }] as const)
       await expect(completed((done) => cluster.disks.setRule('n1', 'f1', rule, done))).rejects.toMatchObject(refused);
   });

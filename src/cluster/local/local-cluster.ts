@@ -259,7 +259,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     },
     images: () => open.containers.images(),
     restarts: () => (open.ends.size === 0 ? undefined : Object.fromEntries([...open.ends].map(([node, all]) => [node, all.length]))),
-    remarks: () => remarksOf(open),
+    remarks: () => exitRemarks(open),
     startPeriodOf: (node) => open.containers.startPeriodOf(node),
     unaffectedFolders: () => open.containers.unaffectedFolders(),
     workerInCrashLoop: () => nodes.find((node) => isInCrashLoop(open, node)),
@@ -306,7 +306,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
   };
 }
 
-async function programOf({ localNodes, machines }: OpenCluster, node: NodeId): Promise<string | undefined> {
+async function identifyNodeProgram({ localNodes, machines }: OpenCluster, node: NodeId): Promise<string | undefined> {
   const localNode = localNodes.get(node);
   const command = localNode?.command();
   if (localNode === undefined || command === undefined || localNode.state() === 'starting') return undefined;
@@ -380,7 +380,7 @@ function processCalls(open: OpenCluster): Processes {
       }),
     identifyProgram(node, done) {
       const answer = drive.bound(done);
-      callBack(programOf(open, node), (_, program) => answer(program));
+      callBack(identifyNodeProgram(open, node), (_, program) => answer(program));
     },
   };
 }
@@ -510,7 +510,7 @@ function isInCrashLoop({ ends, system, clock }: OpenCluster, node: NodeId): bool
   return serviceOf(system, node).layout.runs === 'worker' && failures.length >= CRASH_LOOP_FAILURES_MIN && !hasLasted;
 }
 
-function remarksOf({ ends, finished }: OpenCluster): string[] {
+function exitRemarks({ ends, finished }: OpenCluster): string[] {
   const restarted = [...ends].map(
     ([node, all]) =>
       `${node} ended by itself ${all.length === 1 ? 'once' : `${all.length} times`} (${[...new Set(all.map(({ how }) => how))].join(', ')}), and \`restart\` started it again`,

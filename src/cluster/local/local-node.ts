@@ -24,7 +24,7 @@ import {
   tooLate,
 } from '../cluster.ts';
 import { CONTAINER_FAILED } from './machines.ts';
-import { commandOf, foldersOf, type NodeContext, prepareLaunch, spawnOptionsOf } from './node-context.ts';
+import { buildBootCommand, type NodeContext, nodeFolders, prepareLaunch, spawnOptionsOf } from './node-context.ts';
 import { checkFree } from './ports.ts';
 import type { ProcessExit } from './process.ts';
 import { type NamedTree, type ProcessTree, stopTrees } from './process-tree.ts';
@@ -110,7 +110,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
   };
   return {
     node,
-    ...foldersOf(node, context.workFolder),
+    ...nodeFolders(node, context.workFolder),
     boot: () => self.boot,
     state: () => self.state,
     ports: () => self.ports,
@@ -146,7 +146,7 @@ function start(self: NodeRecord, options: StartOptions, done: Started): void {
   try {
     const launch = prepareLaunch(node, self.boot + 1, options, context);
     if (!self.isSetUp) return setUp(self, launch, options, (error) => (error === undefined ? start(self, options, done) : done(error)));
-    command = commandOf(launch, context);
+    command = buildBootCommand(launch, context);
   } catch (error) {
     return later(done, toError(error));
   }
@@ -162,7 +162,7 @@ function start(self: NodeRecord, options: StartOptions, done: Started): void {
   if (machines === undefined && listens === undefined) return startProcess(self, command, options, done);
   self.state = 'starting';
   if (machines !== undefined) machines.hold(node, command, begin);
-  else if (listens !== undefined) checkFree(node, portsOf(self, listens), clock, begin);
+  else if (listens !== undefined) checkFree(node, nodeListenPorts(self, listens), clock, begin);
 }
 
 function setUp(self: NodeRecord, launch: NodeLaunch, { timeoutFactor = 1 }: StartOptions, done: Done): void {
@@ -276,7 +276,7 @@ function notReadyAgain(self: NodeRecord, late: LateStart, listens: Listening | u
     done(taken ?? new FaultlineError(notBack, `${error?.message}`));
   };
   if (listens === undefined) conclude();
-  else checkFree(node, portsOf(self, listens), clock, conclude);
+  else checkFree(node, nodeListenPorts(self, listens), clock, conclude);
 }
 
 /** Reports the death of a node that ended before it was ready. If another process uses its ports, the system is not at fault. */
@@ -285,14 +285,14 @@ function endedUnready(self: NodeRecord, listens: Listening, error: Error | undef
   const { clock } = context;
   const death = self.unreportedDeath;
   self.unreportedDeath = undefined;
-  checkFree(node, portsOf(self, listens), clock, (taken) => {
+  checkFree(node, nodeListenPorts(self, listens), clock, (taken) => {
     if (taken === undefined && death !== undefined) context.died(death, true);
     done(taken ?? error);
   });
 }
 
 /** All ports on which the node's programs listen, and which another process could take. */
-function portsOf(self: NodeRecord, { client, peer, status = client }: Listening): number[] {
+function nodeListenPorts(self: NodeRecord, { client, peer, status = client }: Listening): number[] {
   const { node, context } = self;
   const { machines } = context;
   if (machines !== undefined) return [];

@@ -22,7 +22,7 @@ import type { Guard } from './guard.ts';
 import { openGrowingFile } from './log-file.ts';
 import type { Machines } from './machines.ts';
 import { type NodeProcess, type ProcessExit, type SpawnOptions, spawnProcess } from './process.ts';
-import { readyBound, statusOf } from './readiness.ts';
+import { errorHttpStatus, readyBound } from './readiness.ts';
 
 /** The function of a fault may have to wait for nodes that other faults hold down, so it gets this multiple of `readyTimeoutMs`. */
 export const CONTROL_TIMEOUT_FACTOR = 6;
@@ -164,7 +164,7 @@ export function controlCall(
 ): void {
   const bound = timeoutMs === undefined ? readyBound(readyTimeoutMs, CONTROL_TIMEOUT_FACTOR) : { ms: timeoutMs };
   call({ name, config, bound, act: async (running) => (await act(running)) ?? null }, (error, result) =>
-    done(error !== undefined && isRefusal(statusOf(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
+    done(error !== undefined && isRefusal(errorHttpStatus(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
   );
 }
 

@@ -109,7 +109,7 @@ export interface NodeSecrets {
   readonly launched?: (launch: NodeLaunch, command?: LaunchCommand) => void;
 }
 
-export function foldersOf(node: NodeId, workFolder: string): Pick<NodeLaunch, 'dataFolder' | 'notesFolder'> {
+export function nodeFolders(node: NodeId, workFolder: string): Pick<NodeLaunch, 'dataFolder' | 'notesFolder'> {
   return { dataFolder: join(workFolder, node, 'data'), notesFolder: join(workFolder, node, 'notes') };
 }
 
@@ -118,7 +118,7 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
   const { variant, args, config } = options;
   const { user, output, service, runState = {}, hosts = {} } = context;
   const { traceFile } = output;
-  const folders = foldersOf(node, context.workFolder);
+  const folders = nodeFolders(node, context.workFolder);
   for (const folder of [...Object.values(folders), dirname(traceFile)]) mkdirSync(folder, { recursive: true });
   if (user !== undefined) {
     chmodSync(dirname(folders.dataFolder), 0o711);
@@ -145,7 +145,7 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
 }
 
 /** The command of one boot. A service that declares its ports need not repeat them in it. */
-export function commandOf(launch: NodeLaunch, { service, secrets }: NodeContext): LaunchCommand {
+export function buildBootCommand(launch: NodeLaunch, { service, secrets }: NodeContext): LaunchCommand {
   const command = prepareCommand(service.nodes.launch(onThisPlatform(launch, service.name)), service);
   secrets?.launched?.(launch, command);
   return service.nodes.ports === undefined ? command : { ...command, listens: launch.ports };

@@ -49,7 +49,7 @@ export function createWorkFolder(runFolder: string, runId: string, user: NodeUse
 }
 
 /** The working folder of a command; undefined if it names none that its user may enter. */
-export function folderOf({ cwd }: ProgramCommand, user: NodeUser | undefined): string | undefined {
+export function accessibleWorkingFolder({ cwd }: ProgramCommand, user: NodeUser | undefined): string | undefined {
   return cwd === undefined || (user !== undefined && !canEnter(user, cwd)) ? undefined : cwd;
 }
 

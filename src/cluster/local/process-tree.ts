@@ -27,7 +27,7 @@ export interface FirstProcess {
 export class ProcessTree {
   readonly #firsts: readonly FirstProcess[];
   readonly #isMarked: (pid: number) => boolean;
-  /** By `keyOf`. A member stays one after its parent has ended. */
+  /** By `processKey`. A member stays one after its parent has ended. */
   #members: ReadonlySet<string>;
   /** Sessions that a member has created. */
   #sessions: ReadonlySet<number>;
@@ -37,7 +37,7 @@ export class ProcessTree {
   constructor(firsts: readonly FirstProcess[], isMarked: (pid: number) => boolean) {
     this.#firsts = firsts;
     this.#isMarked = isMarked;
-    this.#members = new Set(firsts.map(keyOf));
+    this.#members = new Set(firsts.map(processKey));
     this.#sessions = new Set(firsts.filter(({ pid, startTime }) => (readStartTime(pid) ?? startTime) === startTime).map(({ pid }) => pid));
   }
 
@@ -49,7 +49,7 @@ export class ProcessTree {
   /** The members that run or are stopped, without zombies. Empty if there is no /proc. */
   members(all: readonly ProcessEntry[] = readProcesses()): ProcessEntry[] {
     const isKnown = (entry: ProcessEntry): boolean =>
-      this.#members.has(keyOf(entry)) || (!this.#seen.has(keyOf(entry)) && this.#isMarked(entry.pid));
+      this.#members.has(processKey(entry)) || (!this.#seen.has(processKey(entry)) && this.#isMarked(entry.pid));
     const found = new Set(all.filter(isKnown));
     for (let size = -1; size !== found.size; ) {
       size = found.size;
@@ -59,8 +59,8 @@ export class ProcessTree {
     // A session outlives its leader, and its number is not used again until its last process has ended.
     const sessions = new Set([...found].map(({ session }) => session));
     this.#sessions = new Set([...this.#sessions, ...[...found].map(({ pid }) => pid)].filter((leader) => sessions.has(leader)));
-    this.#members = new Set([...found].map(keyOf));
-    this.#seen = new Set(all.map(keyOf));
+    this.#members = new Set([...found].map(processKey));
+    this.#seen = new Set(all.map(processKey));
     return [...found].filter(({ pid, isZombie }) => pid !== process.pid && (!isZombie || readThreadStates(pid).length > 1));
   }
 
@@ -90,7 +90,7 @@ export class ProcessTree {
   }
 }
 
-function keyOf({ pid, startTime }: FirstProcess): string {
+function processKey({ pid, startTime }: FirstProcess): string {
   return `${pid} ${startTime}`;
 }
 
@@ -174,15 +174,15 @@ export function stopTrees(trees: readonly NamedTree[], clock: Clock, done: Done,
     const all = readProcesses();
     if (all.length === 0) return done(new FaultlineError('platform-unsupported', 'Without /proc, processes cannot be stopped with proof.'));
     const members = trees.flatMap(({ name, tree }) => tree.members(all).map((entry) => ({ name, ...entry })));
-    const moving = members.filter((entry) => !signalled.has(keyOf(entry)) || !isStopped(entry.pid));
+    const moving = members.filter((entry) => !signalled.has(processKey(entry)) || !isStopped(entry.pid));
     if (moving.length === 0 && wasStill) return done();
     wasStill = moving.length === 0;
     const pids = new Set(moving.map(({ pid }) => pid));
     for (const entry of moving.filter(({ parent }) => !pids.has(parent))) {
       send(entry.pid, 'SIGSTOP');
-      signalled.add(keyOf(entry));
+      signalled.add(processKey(entry));
     }
-    if (!wasStill && (clock.now() >= unblockAtMs || moving.every((entry) => signalled.has(keyOf(entry))))) unblock?.();
+    if (!wasStill && (clock.now() >= unblockAtMs || moving.every((entry) => signalled.has(processKey(entry))))) unblock?.();
     if (wasStill || !deadline.isExpired()) clock.timer(STOP_POLL_MS, look);
     else done(notStopped(moving));
   }

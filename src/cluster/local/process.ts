@@ -21,7 +21,7 @@ import type { UncaughtError } from '../cluster.ts';
 import { readSourceFile } from './error-handlers.ts';
 import { openLogPart, readLastLines, readTail } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
-import { folderOf, type NodeUser } from './node-user.ts';
+import { accessibleWorkingFolder, type NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
 import { hasMark, isOfRun, MARK_VARIABLE, NODE_VARIABLE, newMark, ProcessTree, RUN_VARIABLE, send, withLimitMark } from './process-tree.ts';
 import { isListening, readChildren, readStartTime } from './procfs.ts';
@@ -245,8 +245,8 @@ function commandToSpawn({ node, command, environment, user, wrap }: SpawnOptions
     const wrapped = wrap({ ...command, env: { ...own, ...marks } });
     return { ...wrapped, env: { ...wrapped.env, ...marks } };
   }
-  const cwd = defined({ cwd: folderOf(command, user) });
-  const program = { file: programOf(node, command), args: command.args, ...cwd };
+  const cwd = defined({ cwd: accessibleWorkingFolder(command, user) });
+  const program = { file: locateProgram(node, command), args: command.args, ...cwd };
   return { ...(wrap?.(program) ?? program), ...cwd, env: { ...inherited(user), TZ: 'UTC', ...own, ...marks } };
 }
 
@@ -266,7 +266,7 @@ function inherited(user: NodeUser | undefined): Record<string, string> {
 }
 
 /** Finds the program as a shell does: a name without a folder is searched in PATH. */
-export function programOf(node: NodeId, command: ProgramCommand): string {
+export function locateProgram(node: NodeId, command: ProgramCommand): string {
   const { file } = command;
   const found = findProgram(file);
   if (found !== undefined) return resolve(found);

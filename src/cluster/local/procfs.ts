@@ -80,11 +80,11 @@ export function readTracers(pid: number): number[] {
 /** CPU time so far, in clock ticks, of a process and all its descendants, including those that have ended and were reaped. */
 export function readTicksOfTree(root: number): number {
   const children = new Map<number, { readonly pid: number; readonly ticks: number }[]>();
-  let ticks = ticksOf(fieldsAfterName(`/proc/${root}/stat`));
+  let ticks = sumCpuTicks(fieldsAfterName(`/proc/${root}/stat`));
   for (const pid of listNumbers('/proc')) {
     const fields = fieldsAfterName(`/proc/${pid}/stat`);
     const parent = Number(fields?.[parentField - firstFieldAfterName]);
-    children.set(parent, [...(children.get(parent) ?? []), { pid, ticks: ticksOf(fields) }]);
+    children.set(parent, [...(children.get(parent) ?? []), { pid, ticks: sumCpuTicks(fields) }]);
   }
   const below = [root];
   for (const parent of below) {
@@ -124,7 +124,7 @@ function numbersIn(file: string): number[] {
 }
 
 /** User and system time of the process and of its children that have ended. */
-function ticksOf(fields: readonly string[] | undefined): number {
+function sumCpuTicks(fields: readonly string[] | undefined): number {
   const from = userTimeField - firstFieldAfterName;
   return (fields ?? []).slice(from, from + 4).reduce((sum, ticks) => sum + Number(ticks), 0);
 }

@@ -1,6 +1,6 @@
 import type { Done, LaunchCommand, Ms, NodeCommand, Program, Timer } from '../../core/index.ts';
 import type { Guard } from './guard.ts';
-import { type NodeProcess, type ProcessExit, programOf, type SpawnOptions, spawnProcess } from './process.ts';
+import { locateProgram, type NodeProcess, type ProcessExit, type SpawnOptions, spawnProcess } from './process.ts';
 import { continueTree, type NamedTree, stopTrees } from './process-tree.ts';
 
 /** How long a program that a fault has killed alone stays down. */
@@ -36,7 +36,7 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
   const { node, clock, heading } = options;
   const commands: Readonly<Record<string, NodeCommand>> = { [name]: command, ...command.sidecars };
   // If one of them is missing, none starts.
-  for (const each of Object.values(commands)) if (each.image === undefined) programOf(node, each);
+  for (const each of Object.values(commands)) if (each.image === undefined) locateProgram(node, each);
 
   const running = new Map<string, NodeProcess>();
   const restarts = new Map<string, Timer>();

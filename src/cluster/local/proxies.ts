@@ -99,12 +99,12 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   const waitingCallers = new Map<string, Socket[]>();
 
   const proxies: Proxies = {
-    peers: (dialler, port) => Object.fromEntries(pairsOf(dialler, port).map(([node, { address }]) => [node, textOf(address)])),
+    peers: (dialler, port) => Object.fromEntries(pairsOf(dialler, port).map(([node, { address }]) => [node, formatHostPort(address)])),
     addresses: (sidecar) =>
       Object.fromEntries(
         sharedListeners
           .filter((sharedListener) => sharedListener.sidecar === sidecar)
-          .map(({ node, listener }) => [node, textOf(listener.address)]),
+          .map(({ node, listener }) => [node, formatHostPort(listener.address)]),
       ),
     ports: () => [
       ...sharedListeners.map(({ node, sidecar, listener }) => ({ port: listener.address.port, node, name: sidecar })),
@@ -173,7 +173,7 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       if (frame !== undefined) options.sent(link, frame);
     };
     const peer = { dialler, target, framing, describe, sent };
-    const targetAddress = () => targetOf(options, dialler, target, { sidecar });
+    const targetAddress = () => dialAddress(options, dialler, target, { sidecar });
     listeners.open({ ...peer, table, targetAddress, onError: options.failed }, isGate, (error, proxy) => {
       if (proxy !== undefined) betweenNodes.set(pairKey(sidecar, dialler, target), proxy);
       opened(error, proxy);
@@ -201,7 +201,7 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     for (const { node: target, sidecar } of doors) {
       const pass = (caller: Socket): void => {
         const dialler = options.diallerOf(caller);
-        if (dialler === target) return passDirectly(caller, targetOf(options, dialler, target, { sidecar }));
+        if (dialler === target) return passDirectly(caller, dialAddress(options, dialler, target, { sidecar }));
         if (dialler !== undefined && !nodes.includes(dialler)) return clients.pass(caller, dialler, { node: target, sidecar });
         // A connection of a process that is not a node would avoid the faults.
         if (dialler === undefined) caller.resetAndDestroy();
@@ -277,7 +277,7 @@ function createClientProxies(options: ProxiesOptions, listeners: ReturnType<type
     if (known !== undefined) return known;
     const state: PendingConnection = { proxy: undefined, waiting: [] };
     clientProxies.set(key, state);
-    const targetAddress = () => targetOf(options, thread, node, door);
+    const targetAddress = () => dialAddress(options, thread, node, door);
     const framing = use === 'connect' && !isEncrypted(node) ? http1 : stream;
     const heard = (): void => {
       // A driver that dials the nodes itself also hears from them in the background.
@@ -355,7 +355,7 @@ function createListeners(portPool: PortPool) {
 }
 
 /** Where a proxy dials the port behind a door, on behalf of `dialler`. Without a door: the node's client port. */
-function targetOf(options: ProxiesOptions, dialler: Endpoint, node: NodeId, door?: Pick<Door, 'sidecar'>): Address | undefined {
+function dialAddress(options: ProxiesOptions, dialler: Endpoint, node: NodeId, door?: Pick<Door, 'sidecar'>): Address | undefined {
   const { ports, peerPort, sidecarPort, machines } = options;
   const port = door === undefined ? ports(node)?.client : door.sidecar === undefined ? peerPort(node) : sidecarPort(node, door.sidecar);
   return port === undefined ? undefined : (machines?.route(dialler, node, port) ?? { host: options.hostOf?.(node) ?? LOOPBACK, port });
@@ -389,7 +389,7 @@ interface SharedListener extends Door {
   readonly listener: Listener;
 }
 
-function textOf({ host, port }: Address): string {
+function formatHostPort({ host, port }: Address): string {
   return `${host}:${port}`;
 }
 

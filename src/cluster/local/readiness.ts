@@ -246,7 +246,7 @@ export type ProbeResult = { readonly answer: Json } | { readonly reason: string;
  * time limit. The returned function cancels the probe; then there is no callback.
  */
 export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (result: ProbeResult) => void): () => void {
-  const timeoutMs = node.timeoutMs ?? timeoutOf(probe, node);
+  const timeoutMs = node.timeoutMs ?? probeTimeoutMs(probe, node);
   const controller = new AbortController();
   let isOver = false;
   const conclude = (result: ProbeResult): void => {
@@ -262,9 +262,9 @@ export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (r
   ask(probe, node, controller.signal).then(conclude, (error: unknown) => {
     const message = messageOf(error);
     if (errorCode(error) === probeThrew) return conclude({ reason: message, code: probeThrew });
-    const code = isRefusal(statusOf(error)) ? { code: refusedNow } : {};
+    const code = isRefusal(errorHttpStatus(error)) ? { code: refusedNow } : {};
     conclude({
-      reason: isRefused(error) ? 'nothing listens there yet' : `${describeProbe(probe, node)}: ${message}${causeOf(error)}`,
+      reason: isRefused(error) ? 'nothing listens there yet' : `${describeProbe(probe, node)}: ${message}${formatErrorCause(error)}`,
       ...code,
     });
   });
@@ -275,7 +275,7 @@ export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (r
   };
 }
 
-function timeoutOf(probe: Probe, { container }: ProbedNode): Ms {
+function probeTimeoutMs(probe: Probe, { container }: ProbedNode): Ms {
   if (typeof probe === 'function') return PROGRAM_TIMEOUT_MS;
   if (!('file' in probe)) return REQUEST_TIMEOUT_MS;
   // Docker does not count the time to enter the container, so a short timeout would be stricter here.
@@ -385,12 +385,12 @@ function fillIn(arg: string, { node = '{node}', host = LOOPBACK, ports }: Partia
 }
 
 /** The status of the response that a function could not use; 0 if its error has none. */
-export function statusOf(error: unknown): number {
+export function errorHttpStatus(error: unknown): number {
   return error instanceof Error && 'status' in error ? Number(error.status) : 0;
 }
 
 /** `fetch` says only that it failed, and leaves the reason to its cause. */
-function causeOf(error: unknown): string {
+function formatErrorCause(error: unknown): string {
   return error instanceof Error && error.cause instanceof Error ? ` (${error.cause.message})` : '';
 }
 

@@ -20,7 +20,7 @@ interface FileIdentity {
 /** Equal texts mean the same program. Undefined if there is no process, or one cannot be inspected. */
 export async function identifyProgram(pids: readonly number[], launched: ProgramCommand): Promise<string | undefined> {
   const procs = pids.map((pid) => `/proc/${pid}`);
-  const processes = await Promise.all(procs.map((proc) => filesOf(proc, launched)));
+  const processes = await Promise.all(procs.map((proc) => identifyProcessFiles(proc, launched)));
   if (processes.includes(undefined)) return undefined;
   const written = new Set((await Promise.all(procs.map(filesWrittenBy))).flat());
   const files = processes.flatMap((each) => each ?? []).filter(({ path }) => !written.has(path));
@@ -29,7 +29,7 @@ export async function identifyProgram(pids: readonly number[], launched: Program
 }
 
 /** Empty if the process has ended meanwhile. */
-async function filesOf(proc: string, launched: ProgramCommand): Promise<FileIdentity[] | undefined> {
+async function identifyProcessFiles(proc: string, launched: ProgramCommand): Promise<FileIdentity[] | undefined> {
   try {
     const own = await Promise.all([identifyFile(`${proc}/exe`), identifyFile(`${proc}/cwd`)]);
     const shown = (await readFile(`${proc}/cmdline`, 'utf8')).split('\0').filter((word) => word !== '');

@@ -22,7 +22,7 @@ import { badInput, getOrInsert, type Mount, type NodeCommand, type NodeId, orUnd
 import { type Image, resolveInImage } from '../../images/index.ts';
 import type { Binding } from './container-root.ts';
 import { type SystemCall, withSystemCalls } from './system-calls.ts';
-import { pathOf, runTool, TOOL_MAX_MS, toolEnvironment, toolFailed } from './tools.ts';
+import { runTool, TOOL_MAX_MS, toolEnvironment, toolFailed, toolPath } from './tools.ts';
 
 /** Bounds on the files of other owners that are copied into memory from one folder. */
 const FOREIGN_MAX = { count: 10_000, bytes: 256 * 2 ** 20 } as const;
@@ -232,7 +232,7 @@ function copyForeignFiles(lower: string, upper: string): void {
   // All other ids look like that of `nobody`, who may be the user. In a nested namespace, the user's ids are 0.
   const find = 'find . -xdev -mindepth 1 ( ! -uid 0 -o ! -gid 0 ) -readable -type d,f,l -print0'.split(' ');
   const options = { cwd: lower, env: toolEnvironment(), timeout: TOOL_MAX_MS, maxBuffer: FOREIGN_MAX.bytes };
-  const { stdout } = spawnSync(pathOf('unshare'), ['--map-root-user', ...find], { ...options, encoding: 'utf8' });
+  const { stdout } = spawnSync(toolPath('unshare'), ['--map-root-user', ...find], { ...options, encoding: 'utf8' });
   const paths = (stdout ?? '').split('\0').slice(0, -1);
   paths.sort((a, b) => a.split('/').length - b.split('/').length);
   const left = paths.splice(FOREIGN_MAX.count);

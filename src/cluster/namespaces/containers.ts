@@ -20,7 +20,7 @@ import { callsToBecomePid1, callsToEnter } from './container-root.ts';
 import { hostLines, hostnameOf } from './network.ts';
 import { RESOLVER } from './resolver.ts';
 import { dropCapabilities, fork, forkInto, keepInputOpen, type SystemCall, withSystemCalls } from './system-calls.ts';
-import { namespacesOf, pathOf, toolEnvironment } from './tools.ts';
+import { namespacesOf, toolEnvironment, toolPath } from './tools.ts';
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const ASSERTIONS_FOLDER = '/dev/assertions';
@@ -54,7 +54,7 @@ export class Containers {
   readonly #addresses: Addresses;
   readonly #holderOf: (node: NodeId) => number | undefined;
   readonly #beganMs = Date.now();
-  /** By `keyOf`. */
+  /** By `containerKey`. */
   readonly #prepared = new Map<string, Prepared>();
   readonly #running = new Map<NodeId, Container>();
   readonly #withData = new Set<NodeId>();
@@ -92,11 +92,16 @@ export class Containers {
       ...(usesData ? [{ source: realpathSync(dataFolder), target: dataFolder, isOnDisk: true } as const] : []),
       { source: realpathSync(assertionsFolderOf(node)), target: ASSERTIONS_FOLDER },
     ];
-    this.#prepared.set(keyOf(node, command), { image, root: this.#files.rootOf(owner, etc), mounts, user: userOf(image, command.user) });
+    this.#prepared.set(containerKey(node, command), {
+      image,
+      root: this.#files.rootOf(owner, etc),
+      mounts,
+      user: userOf(image, command.user),
+    });
   }
 
   wrap(node: NodeId, command: NodeCommand): ProgramCommand {
-    const prepared = this.#prepared.get(keyOf(node, command));
+    const prepared = this.#prepared.get(containerKey(node, command));
     if (prepared === undefined) throw new Error(`expected the container of ${node} to be prepared`);
     const { image, user } = prepared;
     const own = command.file === '' ? [...image.entrypoint, ...(command.args.length === 0 ? image.command : [])] : [command.file];
@@ -153,7 +158,7 @@ export class Containers {
       env,
     });
     const args = [...namespacesOf(this.#holderOf(node)), '--', inside.file, ...inside.args];
-    return { file: pathOf('nsenter'), args, env: { ...toolEnvironment(), ...inside.env } };
+    return { file: toolPath('nsenter'), args, env: { ...toolEnvironment(), ...inside.env } };
   }
 
   /** A node with empty volumes may keep its data in memory, which a power cut does affect. Logs alone are no data. */
@@ -179,7 +184,7 @@ export class Containers {
   }
 }
 
-function keyOf(node: NodeId, { image, user, data, mounts }: NodeCommand): string {
+function containerKey(node: NodeId, { image, user, data, mounts }: NodeCommand): string {
   return JSON.stringify([node, image, user, data, mounts]);
 }
 

@@ -9,7 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
 import { FaultlineError, type ProgramCommand } from '../../core/index.ts';
 import { readQuietly } from '../local/index.ts';
-import { findTool, packageOf, pathOf, TOOL_MAX_MS, toolEnvironment } from './tools.ts';
+import { findTool, packageOf, TOOL_MAX_MS, toolEnvironment, toolPath } from './tools.ts';
 
 /** Has the pid of the process that was started inside, so that its children do not take the namespaces for their own. */
 const INSIDE_VARIABLE = 'FAULTLINE_NAMESPACES';
@@ -20,8 +20,8 @@ export function commandInNamespaces(command: readonly string[]): ProgramCommand 
   // `unshare` has made all mounts private. Shared again, they reach the nodes' mount namespaces, and still not the host's.
   const script = `"$1" link set lo up; "$2" --make-rshared /; shift 2; export ${INSIDE_VARIABLE}=$$; exec "$@"`;
   return {
-    file: pathOf('unshare'),
-    args: [...user, '--net', '--mount', '--', '/bin/sh', '-ec', script, 'sh', pathOf('ip'), pathOf('mount'), ...command],
+    file: toolPath('unshare'),
+    args: [...user, '--net', '--mount', '--', '/bin/sh', '-ec', script, 'sh', toolPath('ip'), toolPath('mount'), ...command],
   };
 }
 

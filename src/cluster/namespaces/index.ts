@@ -13,5 +13,5 @@ export {
 } from './enter.ts';
 export { hostBootId, namespaceMachines } from './machines.ts';
 export { auditArchitecture, encodeFilter } from './system-calls.ts';
-export { findTool, pathOf, runTool, toolFailed } from './tools.ts';
+export { findTool, runTool, toolFailed, toolPath } from './tools.ts';
 export { allProxied, type Traffic, trafficOf } from './traffic.ts';

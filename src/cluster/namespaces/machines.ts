@@ -15,7 +15,7 @@ import { BOOT_ID } from './container-root.ts';
 import { Containers } from './containers.ts';
 import { isInNamespaces } from './enter.ts';
 import { createNetwork, LOOPBACK } from './network.ts';
-import { type Holder, namespacesOf, pathOf, runTool, startHolder } from './tools.ts';
+import { type Holder, namespacesOf, runTool, startHolder, toolPath } from './tools.ts';
 import type { Traffic } from './traffic.ts';
 
 interface Boot {
@@ -104,7 +104,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower
       const namespaces = [...namespacesOf(boots.get(node)?.holder.pid), cwd === undefined ? '--wd' : `--wd=${cwd}`];
       // The harness of an ordinary user has all capabilities in its namespaces, and nodes must not inherit them.
       const privileges = user === undefined ? ['--inh-caps=-all'] : [`--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'];
-      return { file: pathOf('nsenter'), args: [...namespaces, '--', pathOf('setpriv'), ...privileges, '--', file, ...args] };
+      return { file: toolPath('nsenter'), args: [...namespaces, '--', toolPath('setpriv'), ...privileges, '--', file, ...args] };
     },
     expose(file) {
       // The mount ends with the work folder.
@@ -145,7 +145,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower
       cwd: userOf(node)?.cwd,
       failed: options.failed,
       ...bootIds?.binding(node),
-      prefix: [pathOf('nsenter'), `--target=${network.pidOf(node)}`, '--net', '--uts', '--', pathOf('unshare'), ...own, '--'],
+      prefix: [toolPath('nsenter'), `--target=${network.pidOf(node)}`, '--net', '--uts', '--', toolPath('unshare'), ...own, '--'],
     });
   }
 }

@@ -15,7 +15,7 @@ import type { MachinesOptions, Wiring } from '../local/index.ts';
 import type { Addresses } from './addresses.ts';
 import { cutChains, followCuts } from './cuts.ts';
 import { openResolver, RESOLVER } from './resolver.ts';
-import { awaitNft, type Holder, pathOf, runNft, runTool, startHolder } from './tools.ts';
+import { awaitNft, type Holder, runNft, runTool, startHolder, toolPath } from './tools.ts';
 import type { Traffic } from './traffic.ts';
 
 export const LOOPBACK = '127.0.0.1';
@@ -147,7 +147,7 @@ export function createNetwork(options: NetworkOptions, addresses: Addresses, tra
     const layout = wired;
     if (layout === undefined || outdated.size === 0) return;
     const chains = [...outdated].map(
-      (node) => `flush chain ip ${rules} ${chainOf(nodes, node)}\ntable ip ${rules} { ${loopbackChain(layout, node)}\n}\n`,
+      (node) => `flush chain ip ${rules} ${nodeChainName(nodes, node)}\ntable ip ${rules} { ${loopbackChain(layout, node)}\n}\n`,
     );
     outdated.clear();
     await awaitNft(chains.join(''));
@@ -196,7 +196,7 @@ export function hostLines(system: ResolvedSystem, addresses: Addresses, containe
       !hasImage(system, container) ||
       byName.get(name.toLowerCase())?.length === 1 ||
       (node === container && name === hostnameOf(system, node));
-    const names = namesOf(system, node).filter(isListed);
+    const names = nodeHostnames(system, node).filter(isListed);
     const line = (name: string): string => `${addresses.node(node)} ${name}\n`;
     if (serviceOf(system, node).layout.naming === undefined) return line(names.join(' '));
     // As under Docker, each name is its own canonical name. The first line answers reverse lookups.
@@ -206,7 +206,7 @@ export function hostLines(system: ResolvedSystem, addresses: Addresses, containe
   return `${lines.join('')}${addresses.router} faultline\n`;
 }
 
-function namesOf(system: ResolvedSystem, node: NodeId): string[] {
+function nodeHostnames(system: ResolvedSystem, node: NodeId): string[] {
   const { nodes, layout } = serviceOf(system, node);
   const names = new Set([hostnameOf(system, node), node, containerNameOf(system, node), ...(nodes.aliases ?? [])]);
   return withNetworks([...names], layout.naming);
@@ -225,7 +225,8 @@ function reverseNameOf(system: ResolvedSystem, node: NodeId): string {
 
 function nodesByName(system: ResolvedSystem, nodes: readonly NodeId[]): Map<string, NodeId[]> {
   const byName = new Map<string, NodeId[]>();
-  for (const node of nodes) for (const name of new Set(namesOf(system, node).map((each) => each.toLowerCase()))) addTo(byName, name, node);
+  for (const node of nodes)
+    for (const name of new Set(nodeHostnames(system, node).map((each) => each.toLowerCase()))) addTo(byName, name, node);
   return byName;
 }
 
@@ -266,7 +267,7 @@ function startNode(layout: Layout, node: NodeId, failed: (error: unknown) => voi
   ];
   return startHolder({
     what: `the network of ${node}`,
-    prefix: [pathOf('unshare'), '--net', '--uts', '--'],
+    prefix: [toolPath('unshare'), '--net', '--uts', '--'],
     script,
     failed,
     variables: { NAME: hostnameOf(system, node), LINKS: links.join('\n'), RULES: rules },
@@ -304,7 +305,7 @@ function routerRules(layout: Layout): string {
   const { nodes, addresses, traffic, rules, onLoopback } = layout;
   const { router, clients } = addresses;
   const chains = [...onLoopback.map((node) => loopbackChain(layout, node)), `chain proxies {\n${proxyRules(layout)}\n}`];
-  const toOwners = (address: string): string[] => onLoopback.map((node) => `ip daddr ${address} jump ${chainOf(nodes, node)}`);
+  const toOwners = (address: string): string[] => onLoopback.map((node) => `ip daddr ${address} jump ${nodeChainName(nodes, node)}`);
   const toProxies = onLoopback.length === 0 ? [] : [`ip daddr ${router} meta l4proto tcp dnat to ${LOOPBACK}`];
   const ofNodes = [...toOwners(router), ...toProxies, ...(traffic.proxiesPeers ? ['jump proxies'] : [])];
   const ofHarness = [...toOwners(LOOPBACK), ...(traffic.proxiesClients ? [`ip saddr ${clients} jump proxies`] : [])];
@@ -344,7 +345,7 @@ function loopbackChain(layout: Layout, node: NodeId): string {
     return target === undefined ? [] : [`ip saddr != ${addresses.node(node)} tcp dport ${port} dnat to ${there}:${target}`];
   });
   return [
-    `chain ${chainOf(nodes, node)} {`,
+    `chain ${nodeChainName(nodes, node)} {`,
     `tcp dport { ${[...own].join(', ')} } dnat to ${there}`,
     ...(known === undefined ? [] : [`tcp dport ${clientPorts.get(node)} dnat to ${there}:${known.client}`]),
     ...shortcuts,
@@ -352,7 +353,7 @@ function loopbackChain(layout: Layout, node: NodeId): string {
   ].join('\n');
 }
 
-function chainOf(nodes: readonly NodeId[], node: NodeId): string {
+function nodeChainName(nodes: readonly NodeId[], node: NodeId): string {
   return `node${nodes.indexOf(node) + 1}`;
 }
 

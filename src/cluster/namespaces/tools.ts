@@ -30,7 +30,7 @@ export function findTool(tool: Tool): string | undefined {
   return findProgram(tool) ?? systemFolders.map((folder) => join(folder, tool)).find((file) => existsSync(file));
 }
 
-export function pathOf(tool: Tool): string {
+export function toolPath(tool: Tool): string {
   return findTool(tool) ?? tool;
 }
 
@@ -43,7 +43,7 @@ export function toolEnvironment(): Record<string, string> {
 export function runTool(tool: Tool, args: readonly string[], input = ''): string {
   // In its own session, Ctrl-C does not end the tool in the middle of a change.
   const options = { input, env: toolEnvironment(), timeout: TOOL_MAX_MS, detached: true };
-  const { status, stdout, stderr, error } = spawnSync(pathOf(tool), args, { ...options, encoding: 'utf8' });
+  const { status, stdout, stderr, error } = spawnSync(toolPath(tool), args, { ...options, encoding: 'utf8' });
   if (status !== 0) throw toolFailed(`the program ${tool}`, error?.message ?? stderr);
   return stdout;
 }
@@ -56,7 +56,7 @@ export function runNft(commands: string): string {
 /** Like `runNft`, without blocking. */
 export async function awaitNft(commands: string): Promise<void> {
   const options = { env: toolEnvironment(), timeout: TOOL_MAX_MS, detached: true };
-  const child = spawn(pathOf('nft'), nftArguments(commands), { ...options, stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = spawn(toolPath('nft'), nftArguments(commands), { ...options, stdio: ['ignore', 'ignore', 'pipe'] });
   const [output, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);
   if (code !== 0) throw toolFailed('the program nft', output);
 }

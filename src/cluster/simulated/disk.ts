@@ -74,7 +74,7 @@ export class SimulatedDisk {
       append: (name, bytes, done) =>
         call(name, plan.writeMs, (file) => {
           const error = this.needSpace(file);
-          if (error !== undefined) return () => done(errorOf(error, 'write'));
+          if (error !== undefined) return () => done(createDiskError(error, 'write'));
           this.write(file, file.length, bytes);
           file.exists = true;
           return () => done();
@@ -84,7 +84,7 @@ export class SimulatedDisk {
         call(name, plan.syncMs, (file) => {
           const result = this.sync(file, mark);
           if (result === 'skipped') return () => done(undefined, Math.max(file.durableLength, written));
-          if (result !== 'done') return () => done(errorOf(result, 'fsync'), file.durableLength);
+          if (result !== 'done') return () => done(createDiskError(result, 'fsync'), file.durableLength);
           file.exists = true;
           file.isNamed = true;
           const length = file.durableLength;
@@ -94,7 +94,7 @@ export class SimulatedDisk {
       replace: (name, bytes, done) =>
         call(name, plan.syncMs, (file) => {
           const error = this.#failure('replace', file);
-          if (error !== undefined) return () => done(errorOf(error, 'replace'));
+          if (error !== undefined) return () => done(createDiskError(error, 'replace'));
           this.#record('replace', name, bytes.length, bytes);
           file.replace(bytes);
           return () => done();
@@ -273,6 +273,6 @@ export class SimulatedDisk {
   }
 }
 
-function errorOf(code: DiskError, call: string): Error {
+function createDiskError(code: DiskError, call: string): Error {
   return new Error(`${code}: ${code === 'EIO' ? 'i/o error' : 'no space left on device'}, ${call}`);
 }

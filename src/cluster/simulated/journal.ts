@@ -61,7 +61,7 @@ export class Journal {
     const name = this.#names.get(who) ?? this.#name(who);
     if (typeof bytes === 'string' && bytes.length <= SHORT_TEXT_LENGTH) this.#addText(timeUs, kinds[kind], name, detail, bytes);
     else this.#add(timeUs, kinds[kind], name, detail, asBytes(bytes));
-    if (this.#onLine !== undefined) this.#onLine(lineOf(timeUs, kind, who, detail, bytes, described));
+    if (this.#onLine !== undefined) this.#onLine(formatJournalLine(timeUs, kind, who, detail, bytes, described));
   }
 
   /** No event may be recorded after this call. */
@@ -133,7 +133,7 @@ function asBytes(content: Uint8Array | string | undefined): Uint8Array | undefin
 }
 
 /** `1234.567 deliver n1>n2 append {"term":2} 3 61B #5f2a8c01` */
-function lineOf(
+function formatJournalLine(
   timeUs: number,
   kind: JournalKind,
   who: string,

@@ -4,7 +4,7 @@ import { crash } from './crash.ts';
 import { type CitedOperation, type EvidenceKind, readAs, type WithEvidence } from './kind.ts';
 import { linearizability } from './linearizability.ts';
 import { liveness } from './liveness.ts';
-import { logs, logsOf } from './logs.ts';
+import { logs, readLogsEvidence } from './logs.ts';
 import { operations } from './operations.ts';
 import { drawnFields } from './parse-linearizability.ts';
 import { transactions, transactionsOf } from './transactions.ts';
@@ -24,7 +24,7 @@ export function askKind<Answer>(
   return undefined;
 }
 
-export function operationsOf(finding: WithEvidence): readonly CitedOperation[] {
+export function findingOperations(finding: WithEvidence): readonly CitedOperation[] {
   return askKind(finding, (kind, parsed) => kind.operations?.(parsed)) ?? [];
 }
 
@@ -33,7 +33,11 @@ export function otherFieldsOf(finding: WithEvidence, isDrawn: boolean): JsonObje
   if (transactionsOf(finding) !== undefined) return {};
   const { evidence = {} } = finding;
   const isTagged = kinds.some((kind) => kind.type === evidence['type'] && readAs(kind, finding) !== undefined);
-  const shown = [...(isTagged ? ['type'] : []), ...(isDrawn ? drawnFields : []), ...(logsOf(finding) === undefined ? [] : ['logs'])];
+  const shown = [
+    ...(isTagged ? ['type'] : []),
+    ...(isDrawn ? drawnFields : []),
+    ...(readLogsEvidence(finding) === undefined ? [] : ['logs']),
+  ];
   return Object.fromEntries(Object.entries(evidence).filter(([name]) => !shown.includes(name)));
 }
 

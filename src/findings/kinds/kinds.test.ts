@@ -3,7 +3,7 @@ import { checkHistory } from '../../../checkers/linearizability/index.ts';
 import { entry } from '../../../checkers/raft-safety/test-scenario.ts';
 import { clusterWithLeader, expectBroken } from '../../../checkers/raft-safety/test-scenario-cluster.ts';
 import type { ClientEvent, Finding } from '../../core/index.ts';
-import { describeFinding, logsOf, nodeToBlame, operationsOf, otherFieldsOf, weightOf } from '../index.ts';
+import { describeFinding, findingOperations, nodeToBlame, otherFieldsOf, readLogsEvidence, weightOf } from '../index.ts';
 
 function staleRead(): Finding {
   const calls = [
@@ -40,8 +40,8 @@ const meaningOf = (finding: Finding) => ({
   headline: describeFinding(finding),
   weight: weightOf(finding),
   node: nodeToBlame(finding),
-  operations: operationsOf(finding),
-  logs: logsOf(finding),
+  operations: findingOperations(finding),
+  logs: readLogsEvidence(finding),
   otherFields: otherFieldsOf(finding, true),
 });
 
@@ -58,7 +58,7 @@ describe('the kinds of evidence', () => {
       ],
     });
     expect(describeFinding(crashed)).toBe('Node died: n2 exited with code 1; its log ends with "Error: no disk"');
-    expect(logsOf(differentLogs())).toMatchObject({ index: 2, logs: [{ lastIndex: 2 }, { lastIndex: 2 }] });
+    expect(readLogsEvidence(differentLogs())).toMatchObject({ index: 2, logs: [{ lastIndex: 2 }, { lastIndex: 2 }] });
   });
 
   it.each([
@@ -73,7 +73,7 @@ describe('the kinds of evidence', () => {
   });
 
   it('are not guessed from fields if the tag names another kind', () => {
-    expect(logsOf({ evidence: { ...crashed.evidence, logs: { n1: [] } } })).toBeUndefined();
+    expect(readLogsEvidence({ evidence: { ...crashed.evidence, logs: { n1: [] } } })).toBeUndefined();
   });
 
   it.each(['crash', 'overdraft', 7])("leave a user's own evidence whole, also with the type %s", (type) => {

@@ -52,7 +52,7 @@ export function anomalyKindOf(finding: WithEvidence): AnomalyKind | undefined {
  */
 function describeAnomaly(kind: AnomalyKind, wrong: WrongAnswer, key: string | undefined): string {
   const { answer, wrote } = wrong;
-  const node = nodeOf(wrong);
+  const node = blamedNode(wrong);
   const from = node === undefined ? '' : ` from ${brief(node, KEY_CHARS_MAX)}`;
   const of = key === undefined ? '' : ` of ${nameKey(brief(key, KEY_CHARS_MAX))}`;
   const to = key === undefined ? '' : ` to ${nameKey(brief(key, KEY_CHARS_MAX))}`;
@@ -127,7 +127,7 @@ function describeAnswer({ f, input, output, seen, isFailed }: Call): string {
  * nodes, or if it is not certain which of several answers is wrong: either of two concurrent writes may be the newer one, so two reads that
  * contradict each other are equally suspicious.
  */
-export function nodeOf({ kind, isOlder, missed, answer }: WrongAnswer): string | undefined {
+export function blamedNode({ kind, isOlder, missed, answer }: WrongAnswer): string | undefined {
   if ((kind === 'stale-read' || kind === 'missed-write' || kind === 'value-returned') && !isOlder) return undefined;
   return (kind === 'lost-write' ? missed : answer)?.node;
 }

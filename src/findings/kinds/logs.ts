@@ -23,7 +23,7 @@ export const logs: EvidenceKind<Logs> = {
   },
 };
 
-export function logsOf(finding: WithEvidence): Logs | undefined {
+export function readLogsEvidence(finding: WithEvidence): Logs | undefined {
   return readAs(logs, finding);
 }
 

@@ -40,7 +40,7 @@ export function citedFaultsOf({ faults }: CitedOperationView): CitedFaults | und
 }
 
 /** What a checker counted, as sentences: `summary` in its data. */
-export function summaryOf({ data }: Pick<CheckerResult, 'data'>): readonly string[] {
+export function summarySentences({ data }: Pick<CheckerResult, 'data'>): readonly string[] {
   const summary = isJsonObject(data) ? data['summary'] : undefined;
   return Array.isArray(summary) && summary.every((sentence) => typeof sentence === 'string') ? summary : [];
 }

@@ -66,20 +66,20 @@ export function parseWrongAnswer(fields: JsonObject, rule: string | undefined): 
   if (!isOwnRule && [operation, anomaly, order, smallest].every((field) => field === undefined)) return undefined;
   const { kind, answer, missed, wrote, witness, further, elsewhere } = objectOf(anomaly);
   const { key: otherKey, write: writeElsewhere } = objectOf(elsewhere);
-  const stuck = eventOf(fields['stuck'] ?? operation ?? fields['event']);
-  const writtenAt = numberOf(objectOf(wrote)['complete']);
-  const missedAt = numberOf(objectOf(missed)['invoke']);
+  const stuck = parseEventIndex(fields['stuck'] ?? operation ?? fields['event']);
+  const writtenAt = numberOrUndefined(objectOf(wrote)['complete']);
+  const missedAt = numberOrUndefined(objectOf(missed)['invoke']);
   return {
     isOwnRule,
     kind: anomalyKinds.find((each) => each === kind),
     events: {
       stuck,
-      answer: eventOf(answer) ?? stuck,
-      missed: eventOf(missed),
-      wrote: eventOf(wrote ?? writeElsewhere),
-      witness: eventOf(witness),
+      answer: parseEventIndex(answer) ?? stuck,
+      missed: parseEventIndex(missed),
+      wrote: parseEventIndex(wrote ?? writeElsewhere),
+      witness: parseEventIndex(witness),
     },
-    further: further === null ? undefined : eventsOf(further),
+    further: further === null ? undefined : parseEventIndexes(further),
     stuck: callOf(operation),
     answer: callOf(answer ?? operation),
     missed: callOf(missed),
@@ -87,7 +87,7 @@ export function parseWrongAnswer(fields: JsonObject, rule: string | undefined): 
     otherKey: typeof otherKey === 'string' ? otherKey : undefined,
     isOlder: wrote === null || wrote === undefined || (writtenAt !== undefined && missedAt !== undefined && writtenAt < missedAt),
     search: Array.isArray(order) ? searchOf(fields) : undefined,
-    smallest: smallest === undefined ? undefined : proofOf(objectOf(smallest)),
+    smallest: smallest === undefined ? undefined : parseProof(objectOf(smallest)),
   };
 }
 
@@ -101,52 +101,52 @@ function callOf(value: Json | undefined): Call | undefined {
     output,
     seen,
     isFailed: outcome === 'fail',
-    fromNs: numberOf(fromNs),
-    toNs: numberOf(toNs),
+    fromNs: numberOrUndefined(fromNs),
+    toNs: numberOrUndefined(toNs),
   };
 }
 
 function searchOf({ order, orderOmitted, concurrent, open, whyNot, states, statesComplete }: JsonObject): Search {
   return {
-    order: listOf(order).flatMap((step) => {
-      const event = eventOf(step);
+    order: jsonListOrEmpty(order).flatMap((step) => {
+      const event = parseEventIndex(step);
       return event === undefined ? [] : [{ event, state: objectOf(step)['state'] }];
     }),
-    omitted: numberOf(orderOmitted) ?? 0,
-    open: eventsOf(concurrent ?? open),
-    whyNot: listOf(whyNot).flatMap((item): WhyNot[] => {
-      const invoke = eventOf(item);
+    omitted: numberOrUndefined(orderOmitted) ?? 0,
+    open: parseEventIndexes(concurrent ?? open),
+    whyNot: jsonListOrEmpty(whyNot).flatMap((item): WhyNot[] => {
+      const invoke = parseEventIndex(item);
       const { next, state = null } = objectOf(item);
       return invoke !== undefined && (next === 'impossible' || next === 'no-help') ? [{ invoke, next, state }] : [];
     }),
-    states: (statesComplete === false ? [] : listOf(states)).map((item) => {
+    states: (statesComplete === false ? [] : jsonListOrEmpty(states)).map((item) => {
       const { state = item } = objectOf(item);
       return state;
     }),
   };
 }
 
-function proofOf({ operations, originalOperations, complete, forgotten }: JsonObject): Proof {
+function parseProof({ operations, originalOperations, complete, forgotten }: JsonObject): Proof {
   return {
-    events: eventsOf(operations),
-    of: numberOf(originalOperations),
+    events: parseEventIndexes(operations),
+    of: numberOrUndefined(originalOperations),
     complete: complete === true,
-    forgotten: listOf(forgotten).filter((item) => typeof item === 'string'),
+    forgotten: jsonListOrEmpty(forgotten).filter((item) => typeof item === 'string'),
   };
 }
 
 /** Our checker writes `invoke`. A user's checker may name an operation by a number, or by one of the other fields. */
 const eventFields: readonly string[] = ['invoke', 'invokeIndex', 'index', 'op', 'event', 'complete', 'operation'];
 
-function eventOf(value: Json | undefined): number | undefined {
-  return isJsonObject(value) ? eventsOf(eventFields.map((name) => value[name] ?? null))[0] : numberOf(value);
+function parseEventIndex(value: Json | undefined): number | undefined {
+  return isJsonObject(value) ? parseEventIndexes(eventFields.map((name) => value[name] ?? null))[0] : numberOrUndefined(value);
 }
 
-function eventsOf(value: Json | undefined): number[] {
-  return listOf(value).flatMap((item) => eventOf(item) ?? []);
+function parseEventIndexes(value: Json | undefined): number[] {
+  return jsonListOrEmpty(value).flatMap((item) => parseEventIndex(item) ?? []);
 }
 
-function listOf(value: Json | undefined): readonly Json[] {
+function jsonListOrEmpty(value: Json | undefined): readonly Json[] {
   return Array.isArray(value) ? value : [];
 }
 
@@ -154,6 +154,6 @@ function objectOf(value: Json | undefined): JsonObject {
   return isJsonObject(value) ? value : {};
 }
 
-function numberOf(value: Json | undefined): number | undefined {
+function numberOrUndefined(value: Json | undefined): number | undefined {
   return typeof value === 'number' ? value : undefined;
 }

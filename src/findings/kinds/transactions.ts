@@ -44,7 +44,7 @@ export interface Levels {
 }
 
 /** Undefined for the result of another checker. */
-export function levelsOf({ data }: Pick<CheckerResult, 'data'>): Levels | undefined {
+export function parseConsistencyLevels({ data }: Pick<CheckerResult, 'data'>): Levels | undefined {
   const { consistency, notRefuted, allowed = [], notes = [] } = isJsonObject(data) ? data : {};
   return isText(consistency) && isTexts(notRefuted) && isTexts(allowed) && isTexts(notes)
     ? { consistency, notRefuted, allowed, notes }

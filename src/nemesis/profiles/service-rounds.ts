@@ -65,7 +65,7 @@ export const serviceRounds: Schedule<ScenarioRunner> = {
     const { view } = runner;
     // Blackholes have a scenario, unless they are the system's own fault of this name.
     const isBlackhole = ({ kind }: ChosenFault): boolean => kind === 'blackhole' && view.describeKind(kind).isOfLinks;
-    const parts = partsOf(view.chosenFaults.filter((fault) => !isBlackhole(fault)));
+    const parts = splitRoundParts(view.chosenFaults.filter((fault) => !isBlackhole(fault)));
     let isFirstRound = true;
     const roundMs = Math.min(runner.endMs, ROUND_MAX_MS);
     const shareSum = parts.reduce((sum, { share }) => sum + share, 0);
@@ -88,7 +88,7 @@ export const serviceRounds: Schedule<ScenarioRunner> = {
   },
 };
 
-function partsOf(faults: readonly ChosenFault[]): Part[] {
+function splitRoundParts(faults: readonly ChosenFault[]): Part[] {
   const resets = faults.filter(({ kind }) => kind === 'reset');
   const restarts = faults.filter(({ kind }) => restartsNodes(kind));
   const partitions = faults.filter(({ kind }) => kind === 'partition');

@@ -14,7 +14,7 @@ import {
   unroll,
   type When,
 } from '../../core/index.ts';
-import { aimedAt, startOf, takesAnyOneNode, type Wrapping } from './steps.ts';
+import { aimedAt, stepStartMs, takesAnyOneNode, type Wrapping } from './steps.ts';
 import { drawFromTable, hasFixedPace, type SwarmRequest } from './swarm-request.ts';
 
 const ambushChoices = [true, false];
@@ -45,7 +45,7 @@ function hasAmbushes({ seed, nodes, kept, support }: SwarmRequest): boolean {
 function drawTrigger(step: FaultStep, before: FaultStep | undefined, request: SwarmRequest): FaultStep {
   const { seed, support } = request;
   if (before === undefined) return step;
-  const withinMs = startOf(step) - startOf(before);
+  const withinMs = stepStartMs(step) - stepStartMs(before);
   if (withinMs < 1 || !drawItem(ambushedChoices, seed, 'ambush', step.id)) return step;
   // A fault of some messages begins with one of them, so that a rare one does not escape it.
   const ownTypes = 'match' in step && isJsonObject(step.match) ? step.match['type'] : undefined;

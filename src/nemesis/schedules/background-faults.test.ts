@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { damagedBy, unroll } from '../../core/index.ts';
 import { backgroundFaults } from './background-faults.ts';
-import { inOrder, startOf } from './steps.ts';
+import { inOrder, stepStartMs } from './steps.ts';
 import { fiveKills, wrappedKills } from './test-requests.ts';
 
 it('adds other kinds of fault to about half of the plans, and keeps the given ones', () => {
@@ -10,7 +10,7 @@ it('adds other kinds of fault to about half of the plans, and keeps the given on
   expect(plans.length).toBeLessThan(70);
   for (const steps of plans) {
     const kills = steps.filter(({ kind }) => kind === 'kill');
-    expect(kills.map(startOf)).toEqual([2000, 4000, 6000, 8000, 10_000]);
+    expect(kills.map(stepStartMs)).toEqual([2000, 4000, 6000, 8000, 10_000]);
     expect(steps).toEqual(inOrder(steps));
     expect(damagedBy(steps)).toEqual([]);
   }

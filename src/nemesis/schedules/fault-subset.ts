@@ -45,7 +45,7 @@ export const faultSubset: Schedule<SwarmRequest> = {
       return;
     }
     let steps: FaultStep[] = [];
-    for (const attempt of attemptsOf(ranked, request)) {
+    for (const attempt of drawSubsetAttempts(ranked, request)) {
       steps = drawSteps(attempt, request);
       if (servesLongEnough(steps, request)) break;
     }
@@ -62,7 +62,7 @@ interface Attempt {
 const stretches = [1, 2, 4];
 
 /** The faults as drawn, the same plus one that a cluster works through, and those for longer. */
-function attemptsOf(ranked: readonly RankedFault[], request: SwarmRequest): Attempt[] {
+function drawSubsetAttempts(ranked: readonly RankedFault[], request: SwarmRequest): Attempt[] {
   const chosen = drawSubset(ranked, request);
   const bearable = ranked.find((fault) => !chosen.includes(fault) && isBearable(fault, request));
   const faults = bearable === undefined ? chosen : [...chosen, bearable];

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, inject, type Script, unroll } from '../../core/index.ts';
 import { lastingFaults } from './lasting-faults.ts';
-import { startOf } from './steps.ts';
+import { stepStartMs } from './steps.ts';
 import { fiveKills, seeds, swarmRequest, wrappedKills } from './test-requests.ts';
 
 function countLasting(steps: readonly FaultStep[]): number {
-  return steps.filter((step) => startOf(step) + (step.forMs ?? 0) === 20_000).length;
+  return steps.filter((step) => stepStartMs(step) + (step.forMs ?? 0) === 20_000).length;
 }
 
 it('keeps a minority away until the phase ends, in some plans', () => {

@@ -18,7 +18,7 @@ import {
   unroll,
 } from '../../core/index.ts';
 import { drawStops } from './majority-nodes.ts';
-import { aimedAt, isRoleOfOneNode, startOf, type Wrapping } from './steps.ts';
+import { aimedAt, isRoleOfOneNode, stepStartMs, type Wrapping } from './steps.ts';
 import type { SwarmRequest } from './swarm-request.ts';
 
 const lastingChoices = [true, false, false];
@@ -42,7 +42,7 @@ export const lastingFaults: Schedule<Wrapping<SwarmRequest>> = {
       if (!lasting.includes(step)) return step;
       const stop = stops[lasting.indexOf(step)];
       const aimed = stop === undefined ? step : aimedAt(step, [stop.node], support.faults);
-      return { ...aimed, forMs: timeLimitMs - startOf(step) };
+      return { ...aimed, forMs: timeLimitMs - stepStartMs(step) };
     });
     yield* fromSteps(prolonged);
   },

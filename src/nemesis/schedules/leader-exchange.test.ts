@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { checkSchedule } from '../check-schedule.ts';
 import { leaderExchange } from './leader-exchange.ts';
-import { startOf } from './steps.ts';
+import { stepStartMs } from './steps.ts';
 import { fiveNodes, seeds, sequenceSteps } from './test-requests.ts';
 
 it('takes the leader away at the instant at which a partitioned node returns', () => {
@@ -12,7 +12,7 @@ it('takes the leader away at the instant at which a partitioned node returns', (
     const [absence = expect.fail(), loss = expect.fail(), ...restarts] = ofNodes;
     expect(absence.kind).toBe('partition');
     expect('from' in loss ? loss.from : loss.target).toBe('leader');
-    const returnsAtMs = startOf(absence) + (absence.forMs ?? 0);
+    const returnsAtMs = stepStartMs(absence) + (absence.forMs ?? 0);
     for (const step of [loss, ...restarts]) expect(step.when).toEqual({ atMs: returnsAtMs });
   }
 });

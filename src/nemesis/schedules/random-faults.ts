@@ -25,7 +25,7 @@ import {
   unroll,
 } from '../../core/index.ts';
 import { describeUnmet, type FaultSupport, faultUnavailable, unmetByRandomFault } from '../fault-needs.ts';
-import { startOf } from './steps.ts';
+import { stepStartMs } from './steps.ts';
 
 export interface ScheduleRequest {
   readonly seed: number;
@@ -196,7 +196,7 @@ function* burst(step: FaultStep, fault: RandomFault, request: ScheduleRequest): 
   const { seed, nodes, support } = request;
   const roundMs = support?.roundMs() ?? instantMs;
   let leftMs: Ms = step.forMs ?? 0;
-  yield* sleep(startOf(step));
+  yield* sleep(stepStartMs(step));
   for (let count = 1; leftMs > 0; count += 1) {
     const id = count === 1 ? step.id : `${step.id}-${count}`;
     const drawMs = ([least, most]: readonly [number, number], what: string): Ms =>

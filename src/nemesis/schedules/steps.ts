@@ -15,7 +15,7 @@ import {
 export type Wrapping<Request> = Request & { readonly script: Script };
 
 /** When a step begins that waits only for its time. */
-export function startOf({ when }: FaultStep): Ms {
+export function stepStartMs({ when }: FaultStep): Ms {
   return 'atMs' in when ? when.atMs : 0;
 }
 
@@ -31,7 +31,7 @@ export function latestStartOf({ when }: FaultStep, steps: readonly FaultStep[]):
 
 /** Sorts steps by time, and names them f1, f2 and so on. No step may refer to another. */
 export function inOrder(steps: readonly FaultStep[]): FaultStep[] {
-  const sorted = steps.toSorted((a, b) => startOf(a) - startOf(b));
+  const sorted = steps.toSorted((a, b) => stepStartMs(a) - stepStartMs(b));
   return sorted.map((step, i) => ({ ...step, id: `f${i + 1}` }));
 }
 

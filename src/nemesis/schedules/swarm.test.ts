@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { unrollWithResult } from '../../core/index.ts';
-import { latestStartOf, startOf } from './steps.ts';
+import { latestStartOf, stepStartMs } from './steps.ts';
 import { swarm } from './swarm.ts';
 import { seeds, swarmRequest } from './test-requests.ts';
 
@@ -20,7 +20,7 @@ it('ends with only a slight delay if the cluster needs all its nodes', () => {
     const request = swarmRequest(seed, { nodes: ['n1', 'n2'] });
     const { steps, result } = unrollWithResult(swarm.run(request));
     expect(result.isHarsh).toBe(true);
-    const last = steps.filter((step) => startOf(step) + (step.forMs ?? 0) > 17_800);
+    const last = steps.filter((step) => stepStartMs(step) + (step.forMs ?? 0) > 17_800);
     expect(last).toMatchObject([{ kind: 'delay', latencyMs: 10, forMs: 2200 }]);
   }
 });

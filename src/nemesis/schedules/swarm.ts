@@ -11,7 +11,7 @@ import { faultSubset } from './fault-subset.ts';
 import { lastingFaults } from './lasting-faults.ts';
 import { lateMessages } from './late-messages.ts';
 import { maintenance } from './maintenance.ts';
-import { inOrder, startOf } from './steps.ts';
+import { inOrder, stepStartMs } from './steps.ts';
 import { hasFixedPace, isLeftOpen, isPossible, rankRandomFaults, type SwarmRequest, servesLongEnough } from './swarm-request.ts';
 
 /** What the load and the limits of a plan must be fitted to. */
@@ -58,7 +58,7 @@ function* independentFaults(request: SwarmRequest): Script {
   if (hasFixedPace(request.kept)) return yield* subset;
   const prolonged = lastingFaults.run({ ...request, script: subset });
   const steps = unroll(backgroundFaults.run({ ...request, script: prolonged }));
-  const atMs = Math.min(...steps.map(startOf));
+  const atMs = Math.min(...steps.map(stepStartMs));
   const late = steps.length < drawnFaultsMax ? unroll(lateMessages.run({ ...request, atMs })) : [];
   yield* fromSteps(late.length === 0 ? steps : inOrder([...late, ...steps]));
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, type NodeId, unroll } from '../../core/index.ts';
-import { startOf } from './steps.ts';
+import { stepStartMs } from './steps.ts';
 import { fiveNodes, seeds } from './test-requests.ts';
 import { upgrade } from './upgrade.ts';
 
@@ -15,8 +15,8 @@ it.each([1, 2, 5])('upgrades each of %i nodes once, with load before and after',
     expect(steps.flatMap((step) => ('target' in step ? step.target : [])).sort()).toEqual(nodes);
     for (const step of steps) {
       expect(step).toMatchObject({ kind: 'restart', binary: '/new' });
-      expect(startOf(step)).toBeGreaterThanOrEqual(1500);
-      expect(startOf(step)).toBeLessThanOrEqual(7500);
+      expect(stepStartMs(step)).toBeGreaterThanOrEqual(1500);
+      expect(stepStartMs(step)).toBeLessThanOrEqual(7500);
     }
   }
 });

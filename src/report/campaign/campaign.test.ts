@@ -3,7 +3,7 @@ import type { RunSummary } from '../../core/index.ts';
 import { formatRuns } from '../terminal/index.ts';
 import { makeCampaign, manyRuns } from '../test-runs/index.ts';
 import { type CampaignDocument, describeCampaign } from '../words/index.ts';
-import { textAfterTitle, titleOf } from './group-runs.ts';
+import { shortenToTitle, textAfterTitle } from './group-runs.ts';
 import { type CampaignPage, collectCampaign, RunList } from './index.ts';
 import { RUNS_LISTED_MAX } from './run-list.ts';
 
@@ -128,11 +128,11 @@ describe('the headline and the groups of a campaign', () => {
 describe('the title of a group', () => {
   it('ends at a clause, and the text after it continues there', () => {
     const line = `Node n1 did not become ready: it must answer within 2000 ms, but it was answered with 503; ${'x '.repeat(60)}`;
-    const title = titleOf(line.trim());
+    const title = shortenToTitle(line.trim());
     expect(title).toBe('Node n1 did not become ready: it must answer within 2000 ms, but it was answered with 503…');
     expect(textAfterTitle(title, `${line.trim()}\nIts log`)).toMatch(/^… x x .*x\nIts log$/s);
-    expect(titleOf('x'.repeat(500))).toHaveLength(120);
-    expect(textAfterTitle(titleOf('x'.repeat(500)), 'x'.repeat(500))).toHaveLength(500);
+    expect(shortenToTitle('x'.repeat(500))).toHaveLength(120);
+    expect(textAfterTitle(shortenToTitle('x'.repeat(500)), 'x'.repeat(500))).toHaveLength(500);
     expect(textAfterTitle('A stale read', 'A stale read of k1: it saw c3.')).toBe('A stale read of k1: it saw c3.');
   });
 });

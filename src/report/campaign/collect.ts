@@ -56,7 +56,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
   const repeatOf = describeRepeats(runs);
   const rowOf = (run: RunSummary): RunRow => rowOfRun(run, repeatOf(run), groupOf.get(run) ?? -1, linkOf(run));
   const listed = [...runs].sort((a, b) => rank(a) - rank(b)).slice(0, RUNS_LISTED_MAX);
-  const entries = entriesOf(document);
+  const entries = buildEntryRows(document);
   const shown = groups.slice(0, GROUPS_MAX);
   const stepsOfGroup = ({ runs: [first] }: RunGroup, i: number) =>
     first === undefined || i >= GROUPS_WITH_STEPS_MAX ? noSteps : stepsOf(first);
@@ -69,12 +69,12 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
     outcome,
     word: outcomeTitle(summary),
     isLimit: summary.violated === 'limit',
-    ...headlineOf(document, groups),
+    ...composeCampaignHeadline(document, groups),
     missing: [
       ...missingOf(reasons, entries, groups.length),
       ...(document.rerun ?? []).map((command) => `To run what is missing: ${command}`),
     ],
-    overview: overviewOf(document, shown),
+    overview: buildCampaignOverview(document, shown),
     counts,
     runCount,
     gate,
@@ -91,7 +91,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
 }
 
 /** Lists the groups with the counts that they have below, and then the findings that no group shows. */
-function overviewOf({ summary }: CampaignDocument, groups: readonly RunGroup[]): OverviewRow[] {
+function buildCampaignOverview({ summary }: CampaignDocument, groups: readonly RunGroup[]): OverviewRow[] {
   const shownClasses = new Set(groups.flatMap(classesOf));
   const rows = [...overviewRows(summary, (finding) => shownClasses.has(keyOfClass(finding))), ...remedyRows(summary)];
   const violations = groups.filter(({ state }) => state === 'violation');
@@ -151,7 +151,7 @@ function scenarioRows(runs: readonly RunSummary[], rowOf: (run: RunSummary) => R
 }
 
 /** The planned entries, and entries that ran without being planned. */
-function entriesOf(document: CampaignDocument): EntryRow[] {
+function buildEntryRows(document: CampaignDocument): EntryRow[] {
   const { entries = [], summary, suite, beyond } = document;
   const { runs, shard, gate = [] } = summary;
   const ran = [...runs.map(({ plan = suite }) => plan), ...(beyond?.entries.keys() ?? [])];
@@ -214,7 +214,7 @@ const LEDE_CHARS_MAX = 900;
  * The outcome of a campaign in one sentence, for readers who do not know the tool. For a violation this is the worst finding, worded as on
  * that run's own page; otherwise it is the description of the campaign.
  */
-function headlineOf(document: CampaignDocument, groups: readonly RunGroup[]): Pick<CampaignPage, 'headline' | 'lede'> {
+function composeCampaignHeadline(document: CampaignDocument, groups: readonly RunGroup[]): Pick<CampaignPage, 'headline' | 'lede'> {
   const { summary } = document;
   const [worst] = groups;
   const first = worst?.runs[0];

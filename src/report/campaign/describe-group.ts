@@ -1,7 +1,7 @@
 /** Tells a group of runs by its first one, in the sentences of that run's own page. */
 import { type DistinctFinding, defined, isKnown, keyOfClass, type RunSummary } from '../../core/index.ts';
 import { describeWhen, nameScenarios } from '../../findings/index.ts';
-import { brief, commandsOf, explainRun, failedNodeLines, formatCount, groupBy, plural, type Step } from '../words/index.ts';
+import { brief, explainRun, failedNodeLines, formatCount, groupBy, nextStepCommands, plural, type Step } from '../words/index.ts';
 import { type RunGroup, textAfterTitle } from './group-runs.ts';
 import type { FindingGroup, RunRow } from './page-data.ts';
 
@@ -40,7 +40,7 @@ export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRo
     steps: (hasOwnSteps ? steps.first : steps.harm).slice(0, STEPS_MAX),
     log: failedNodeLines(first).join('\n'),
     later: describeLater(group),
-    commands: commandsOf(first),
+    commands: nextStepCommands(first),
     count,
     first: rowOf(first),
     entries: [...new Set(runs.map(({ plan }) => plan ?? ''))],

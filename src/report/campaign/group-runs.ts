@@ -53,7 +53,11 @@ export function resultKey(run: RunSummary): string {
   switch (state) {
     case 'violation':
     case 'expected':
-      return JSON.stringify([state, run.leading === undefined ? withoutNumbers(run.headline ?? '') : kindOf(run.leading), nameOfLead(run)]);
+      return JSON.stringify([
+        state,
+        run.leading === undefined ? withoutNumbers(run.headline ?? '') : leadingFindingKind(run.leading),
+        nameOfLead(run),
+      ]);
     case 'inconclusive':
       return JSON.stringify([state, run.vacuous === true, undecidedCheckers(run)]);
     default:
@@ -61,7 +65,7 @@ export function resultKey(run: RunSummary): string {
   }
 }
 
-function kindOf({ checker, rule, kind, anomaly }: NonNullable<RunSummary['leading']>): (string | undefined)[] {
+function leadingFindingKind({ checker, rule, kind, anomaly }: NonNullable<RunSummary['leading']>): (string | undefined)[] {
   return [checker, rule, kind ?? anomaly];
 }
 
@@ -75,14 +79,14 @@ function titleOfGroup(run: RunSummary): string {
   switch (stateOfRun(run)) {
     case 'violation':
     case 'expected':
-      return titleOf(oneLine(headline ?? explainRun(run)));
+      return shortenToTitle(oneLine(headline ?? explainRun(run)));
     case 'inconclusive':
       if (vacuous === true) return 'Too little happened to prove anything';
       return undecidedCheckers(run).length === 0
-        ? titleOf(explainBriefly(run))
-        : titleOf(`Could not be checked by ${undecidedCheckers(run).join(', ')}`);
+        ? shortenToTitle(explainBriefly(run))
+        : shortenToTitle(`Could not be checked by ${undecidedCheckers(run).join(', ')}`);
     default:
-      return titleOf(explainBriefly(run));
+      return shortenToTitle(explainBriefly(run));
   }
 }
 
@@ -101,7 +105,7 @@ const TITLE_CHARS_MAX = 120;
 const CLAUSE_CHARS_MIN = 80;
 
 /** One short sentence. A longer line is cut at the end of a clause, and `textAfterTitle` continues there. */
-export function titleOf(line: string): string {
+export function shortenToTitle(line: string): string {
   if (line.length <= TITLE_CHARS_MAX) return line;
   const [clauses = ''] = /^.*(?=[:;,.] )/su.exec(line.slice(0, TITLE_CHARS_MAX)) ?? [];
   return clauses.length < CLAUSE_CHARS_MIN ? brief(line, TITLE_CHARS_MAX) : `${clauses}…`;

@@ -128,7 +128,7 @@ export function collectReport({
     nodes: timelines,
     epochName,
     bugs,
-    elections: sumOf(nodes, ({ electionsWon }) => electionsWon),
+    elections: sumBy(nodes, ({ electionsWon }) => electionsWon),
     messages: messages.finish(scan, { plan, nodes: timelines, faults, endMs }),
     ...defined({ calls: source.calls }),
     traceLines: lines.finish(),
@@ -138,15 +138,15 @@ export function collectReport({
     cutLogs: Object.entries(logTails).flatMap(([node, tail]) => (tail.length > LOG_LINES_MAX || cutLogs.includes(node) ? [node] : [])),
     omitted: {
       traceEvents: lines.omitted,
-      roleChanges: sumOf(nodes, ({ rolesOmitted }) => rolesOmitted),
-      starts: sumOf(nodes, ({ bootsOmitted }) => bootsOmitted),
+      roleChanges: sumBy(nodes, ({ rolesOmitted }) => rolesOmitted),
+      starts: sumBy(nodes, ({ bootsOmitted }) => bootsOmitted),
       nodes: plan.system.nodes.length - nodes.length,
       faultEvents: nemesis.omitted,
     },
   };
 }
 
-function sumOf<T>(items: readonly T[], count: (item: T) => number): number {
+function sumBy<T>(items: readonly T[], count: (item: T) => number): number {
   return items.reduce((sum, item) => sum + count(item), 0);
 }
 

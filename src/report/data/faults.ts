@@ -112,7 +112,7 @@ export class NemesisCollector {
       const ended = this.#ended.get(id);
       const step = stepOf(id);
       const report = reports.get(id);
-      const effect = effectOf(report?.effect, ended?.value['effect']);
+      const effect = mergeFaultEffects(report?.effect, ended?.value['effect']);
       const kind = report?.kind ?? step?.kind ?? text(begun?.value['kind']);
       const taken = takenForGood(effect);
       const { effect: shown = effect, removed } = splitRemoved(effect);
@@ -124,8 +124,8 @@ export class NemesisCollector {
       return {
         id,
         kind,
-        name: step === undefined ? kind : nameOf(step),
-        label: step === undefined ? kind : labelOf(step),
+        name: step === undefined ? kind : formatFaultName(step),
+        label: step === undefined ? kind : formatFaultLabel(step),
         target,
         state: report?.state ?? faultState(ended?.value['state'], begun !== undefined),
         cut: step === undefined ? [] : cutOf(step, target, plan.system.nodes),
@@ -151,20 +151,20 @@ export function stepFinder({ faults, core }: Pick<Plan, 'faults' | 'core'>): (id
 }
 
 /** The verdict has the final effect, but its `termAfter` may be later than the fault's end: in earlier releases, the last of the run. */
-function effectOf(final: Json | undefined, atEnd: Json | undefined): Json | undefined {
+function mergeFaultEffects(final: Json | undefined, atEnd: Json | undefined): Json | undefined {
   if (!isJsonObject(final) || !isJsonObject(atEnd)) return final ?? atEnd;
   const epochs = Object.entries(atEnd).filter(([name, value]) => name.endsWith('After') && typeof value === 'number');
   return { ...final, ...Object.fromEntries(epochs) };
 }
 
 /** The fault as the plan describes it: `partition, isolate leader`, `drop append 30 %, n1 to any`. */
-function labelOf(step: FaultStep): string {
-  const name = nameOf(step);
+function formatFaultLabel(step: FaultStep): string {
+  const name = formatFaultName(step);
   if ('from' in step) return `${name}, ${[step.from].flat().join(' ')} to ${[step.to].flat().join(' ')}`;
   return step.target === undefined ? name : `${name} ${[step.target].flat().join(' ')}`;
 }
 
-function nameOf(step: FaultStep): string {
+function formatFaultName(step: FaultStep): string {
   const type = 'match' in step && step.match?.type !== undefined ? ` ${[step.match.type].flat().join('/')}` : '';
   const share = 'probability' in step && step.probability !== undefined ? ` ${Math.round(step.probability * 100)} %` : '';
   return `${commonNameOf(step)}${type}${faultKindOf(step.kind)?.detail?.(step) ?? ''}${share}`;

@@ -147,7 +147,7 @@ export class LinkFaults {
       const rule = step === undefined ? undefined : linkRuleOf(step);
       if (step === undefined || rule === undefined) continue;
       for (const effect of linkEffects(step, target, names)) {
-        addTo(this.#byLink, linkKey(effect), { ...effect, ...span, fault, rule: rule.kind, ...lengthOf(rule) });
+        addTo(this.#byLink, linkKey(effect), { ...effect, ...span, fault, rule: rule.kind, ...addedDelayBounds(rule) });
       }
     }
   }
@@ -183,7 +183,7 @@ function isSure({ fromMs, toMs }: LinkFault, atMs: number): boolean {
   return atMs > fromMs + EDGE_MS && atMs < toMs - EDGE_MS;
 }
 
-function lengthOf(rule: LinkRule): { readonly longerMs: number; readonly leastMs: number } {
+function addedDelayBounds(rule: LinkRule): { readonly longerMs: number; readonly leastMs: number } {
   if (rule.kind === 'delay') return { longerMs: rule.latencyMs + (rule.jitterMs ?? 0), leastMs: rule.latencyMs };
   return { longerMs: rule.kind === 'reorder' ? rule.withinMs : 0, leastMs: 0 };
 }

@@ -84,7 +84,7 @@ export class MessageCollector {
     const services = [...this.#services].sort();
     const ends = [...nodes.map(({ node }) => node), ...services];
     const exact = received !== undefined || (services.length > 0 && sent.every(({ arrivedMs }) => arrivedMs !== undefined));
-    return { ...columnsOf(sent, results, ends, this.#epochName), services, exact, omitted: this.#count - sent.length };
+    return { ...buildMessageColumns(sent, results, ends, this.#epochName), services, exact, omitted: this.#count - sent.length };
   }
 
   #isMessage(event: ScannedEvent): boolean {
@@ -110,7 +110,7 @@ export class MessageCollector {
     const visit = (event: ScannedEvent): void => {
       if (event.event === 'send' && !isKept(this.#timeOf(event.at))) return;
       const parsed = this.#isMessage(event) ? event.parse() : undefined;
-      const message = parsed && messageOf(parsed, this.#timeOf(event.at));
+      const message = parsed && parseSentMessage(parsed, this.#timeOf(event.at));
       if (message === undefined || !isKept(message.atMs)) return;
       sent.push(message);
       while (!areAllKept && sent.length > MESSAGES_MAX) {
@@ -128,7 +128,7 @@ export class MessageCollector {
   }
 }
 
-function messageOf(event: TraceEvent, atMs: number): SentMessage {
+function parseSentMessage(event: TraceEvent, atMs: number): SentMessage {
   const { node, to, service, tookMs } = event;
   const type = typeof event['type'] === 'string' ? event['type'] : 'message';
   if (event.event === 'send') return { atMs, from: node, to: String(to), type, event };
@@ -136,7 +136,7 @@ function messageOf(event: TraceEvent, atMs: number): SentMessage {
   return { atMs: atMs - Number(tookMs), arrivedMs: atMs, ...ends, type, event };
 }
 
-function columnsOf(
+function buildMessageColumns(
   sent: readonly SentMessage[],
   results: readonly MessageResult[],
   ends: readonly string[],
@@ -160,12 +160,12 @@ function columnsOf(
     columns.epoch.push(typeof epoch === 'number' ? epoch : absent);
     columns.fate.push(messageOutcomeCodes[result.outcome]);
     columns.fault.push(result.fault ?? absent);
-    columns.detail.push(indexIn(details, detailOf(event, epochName)));
+    columns.detail.push(indexIn(details, formatMessageFields(event, epochName)));
   }
   return { ...columns, count: sent.length, types: [...types.keys()], details: [...details.keys()] };
 }
 
-function detailOf(event: TraceEvent, epochName: string): string {
+function formatMessageFields(event: TraceEvent, epochName: string): string {
   const own = event.event === 'send' ? envelope : envelopeOfService;
   const fields = Object.fromEntries(
     Object.entries(event).filter(([name, value]) => !own.includes(name) && name !== epochName && value !== null),

@@ -1,6 +1,6 @@
 /** The times around findings. Where a run has more of something than its page can hold, the page keeps what happened in these. */
 import type { Finding, Ms, RunVerdict } from '../../core/index.ts';
-import { findingsInOrder, oneOfEachKind, outlineOf } from '../../findings/index.ts';
+import { findingsInOrder, oneOfEachKind, outlineViolation } from '../../findings/index.ts';
 import type { Span } from './report-data.ts';
 
 /** What happens this long before or after a moment of a finding is near it. */
@@ -10,7 +10,7 @@ export const SURROUNDED_FINDINGS_MAX = 12;
 
 /** The first finding, its harm, and the first finding of each other kind. */
 export function leadingFindings({ results }: Pick<RunVerdict, 'results'>): Finding[] {
-  const outline = outlineOf(results);
+  const outline = outlineViolation(results);
   const ordered = [outline?.first ?? [], outline?.harm ?? [], findingsInOrder(results)].flat();
   return oneOfEachKind(ordered.map(({ finding }) => finding)).map((kind) => kind.finding);
 }

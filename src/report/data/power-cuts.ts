@@ -17,15 +17,15 @@ export function splitRemoved(effect: Json | undefined): { effect?: Json; removed
 
 /** The brief sentences about one node. */
 export function describeRemovedFrom(node: NodeId, effect: Json | undefined): string[] {
-  return describeRemoved({ loss: { [node]: lossesOf(effect)[node] ?? null } }, BRIEFLY_MAX);
+  return describeRemoved({ loss: { [node]: lossesInEffect(effect)[node] ?? null } }, BRIEFLY_MAX);
 }
 
 /** One sentence for the bytes of each node, and one for its names. Each lists at most `listedMax` items. */
 function describeRemoved(effect: Json | undefined, listedMax: number): string[] {
-  return Object.entries(lossesOf(effect)).flatMap(([node, loss]) => {
+  return Object.entries(lossesInEffect(effect)).flatMap(([node, loss]) => {
     if (!isJsonObject(loss)) return [];
-    const files = itemsOf(loss['files']).filter(isJsonObject).map(describeFile);
-    const undone = itemsOf(loss['undone']).map((change) => brief(String(change), 2 * NAME_CHARS_MAX));
+    const files = arrayOrEmpty(loss['files']).filter(isJsonObject).map(describeFile);
+    const undone = arrayOrEmpty(loss['undone']).map((change) => brief(String(change), 2 * NAME_CHARS_MAX));
     return [
       ...(files.length === 0 ? [] : [`${node} lost ${list(files, loss['filesOmitted'], listedMax)}.`]),
       ...(undone.length === 0 ? [] : [`Undone on ${node}: ${list(undone, loss['undoneOmitted'], listedMax)}.`]),
@@ -33,7 +33,7 @@ function describeRemoved(effect: Json | undefined, listedMax: number): string[] 
   });
 }
 
-function lossesOf(effect: Json | undefined): JsonObject {
+function lossesInEffect(effect: Json | undefined): JsonObject {
   return isJsonObject(effect) && isJsonObject(effect['loss']) ? effect['loss'] : {};
 }
 
@@ -50,6 +50,6 @@ function list(items: readonly string[], omitted: Json | undefined, listedMax: nu
   return [...items.slice(0, listedMax), ...(more === 0 ? [] : [`and ${formatCount(more)} more`])].join(', ');
 }
 
-function itemsOf(value: Json | undefined): readonly Json[] {
+function arrayOrEmpty(value: Json | undefined): readonly Json[] {
   return Array.isArray(value) ? value : [];
 }

@@ -39,7 +39,7 @@ export class Receipts {
   /** Searches the traces for the receipts of these `send` events. */
   find(sends: readonly TraceEvent[], scan: TraceScan, timeOf: (at: number) => number): void {
     if (!this.#any || sends.length === 0) return;
-    const wanted = new Set(sends.map(keyOf));
+    const wanted = new Set(sends.map(traceEventKey));
     const visit = (event: ScannedEvent): void => {
       if (event.event !== 'receive') return;
       const parsed = event.parse();
@@ -53,7 +53,7 @@ export class Receipts {
   }
 
   of(send: TraceEvent): Receipt | undefined {
-    return this.#found.get(keyOf(send));
+    return this.#found.get(traceEventKey(send));
   }
 
   /** Time of the node's last trace event. Undefined if its trace has a gap: a missing receipt then proves nothing. */
@@ -67,9 +67,9 @@ function sendOf(receive: TraceEvent | undefined): string | undefined {
   if (receive === undefined) return undefined;
   const { from, fromBoot, fromSeq } = receive;
   const isNamed = typeof from === 'string' && typeof fromBoot === 'number' && typeof fromSeq === 'number';
-  return isNamed ? keyOf({ node: from, boot: fromBoot, seq: fromSeq }) : undefined;
+  return isNamed ? traceEventKey({ node: from, boot: fromBoot, seq: fromSeq }) : undefined;
 }
 
-function keyOf({ node, boot, seq }: Pick<TraceEvent, 'node' | 'boot' | 'seq'>): string {
+function traceEventKey({ node, boot, seq }: Pick<TraceEvent, 'node' | 'boot' | 'seq'>): string {
   return `${node}/${boot}/${seq}`;
 }

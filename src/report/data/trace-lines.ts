@@ -44,10 +44,10 @@ export class TraceLineCollector {
     const before = getOrInsert(this.#before, event.node, () => []);
     const remaining = this.#after.get(event.node) ?? 0;
     if (isNamed) {
-      this.#lines.push(...before.splice(0).map((earlier) => lineOf(earlier.event, earlier.atMs)), lineOf(event, atMs));
+      this.#lines.push(...before.splice(0).map((earlier) => parseScannedLine(earlier.event, earlier.atMs)), parseScannedLine(event, atMs));
       this.#after.set(event.node, CONTEXT_LINES_AFTER);
     } else if (remaining > 0) {
-      this.#lines.push(lineOf(event, atMs));
+      this.#lines.push(parseScannedLine(event, atMs));
       this.#after.set(event.node, remaining - 1);
     } else {
       before.push({ event, atMs });
@@ -80,7 +80,7 @@ export class NodeLineCollector {
   addEvent(scanned: ScannedEvent, atMs: number): void {
     const { node, event } = scanned;
     if (frequentEvents.includes(event)) return;
-    this.#byNode.get(node)?.trace.add(atMs, event, () => `${event} ${describeTraceFields(lineOf(scanned, atMs).fields)}`);
+    this.#byNode.get(node)?.trace.add(atMs, event, () => `${event} ${describeTraceFields(parseScannedLine(scanned, atMs).fields)}`);
   }
 
   addLogLine({ node, atMs, text }: CallLogLine): void {
@@ -98,7 +98,7 @@ export class NodeLineCollector {
 }
 
 /** A line that is damaged after its common fields has no other fields. */
-function lineOf(scanned: ScannedEvent, atMs: number): TraceLine {
+function parseScannedLine(scanned: ScannedEvent, atMs: number): TraceLine {
   const parsed = scanned.parse();
   const fields = Object.entries(parsed ?? {}).filter(
     (entry): entry is [string, Json] => !envelope.includes(entry[0]) && entry[1] !== undefined,

@@ -9,15 +9,15 @@ import {
 } from '../../core/index.ts';
 import { brief, describeTarget, formatCount, readable } from '../words/index.ts';
 import {
-  contentOf,
   type ExportedOperation,
   type ExportOptions,
   type ExportSource,
+  eventPayload,
   isInside,
   type NodeStep,
   nodeSteps,
-  operationsOf,
   type SentMessage,
+  streamOperations,
 } from './export-source.ts';
 
 /**
@@ -107,7 +107,7 @@ function* clientTracks({ plan, history }: ExportSource, { window }: ExportOption
     const { index, ...args } = second;
     return { ph: 'C', pid, name: 'operations ended a second', ts: Math.max(0, index) * 1e6, args };
   };
-  for (const operation of operationsOf(history(), ({ time }) => {
+  for (const operation of streamOperations(history(), ({ time }) => {
     lastUs = Math.max(lastUs, time / 1000);
   })) {
     const { invocation, completion } = operation;
@@ -312,7 +312,7 @@ class Flows {
     const at = take(tracks.freeUs, 'sends', us);
     this.#leftUs.set(message, { track: tracks.sends, us: at });
     yield complete(tracks.sends, 'message,send', `${message.type} to ${message.to}`, at, at + MESSAGE_US, {
-      content: argument(JSON.stringify(contentOf(event))),
+      content: argument(JSON.stringify(eventPayload(event))),
     });
   }
 

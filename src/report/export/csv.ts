@@ -1,5 +1,5 @@
 import type { Json } from '../../core/index.ts';
-import { type ExportedOperation, type ExportOptions, type ExportSource, isInside, operationsOf } from './export-source.ts';
+import { type ExportedOperation, type ExportOptions, type ExportSource, isInside, streamOperations } from './export-source.ts';
 
 /**
  * CSV according to RFC 4180: a header line, then one operation per line. Lines end in CR LF, and cells with a comma, a quote or a line end
@@ -17,7 +17,7 @@ import { type ExportedOperation, type ExportOptions, type ExportSource, isInside
 export function* writeCsv({ plan, history }: ExportSource, { window }: ExportOptions): Generator<string> {
   const span = window === undefined ? [] : [`${window.fromMs}..${window.toMs}`];
   yield line(window === undefined ? columns : [...columns, 'window_ms']);
-  for (const operation of operationsOf(history())) {
+  for (const operation of streamOperations(history())) {
     if (isInside(window, operation.invocation.time / 1e6)) yield line([...row(operation, plan.load.concurrency), ...span]);
   }
 }

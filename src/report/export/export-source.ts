@@ -60,7 +60,7 @@ export interface ExportedOperation {
  * The answered operations of a history in the order of their answers, then the unanswered ones in order of invocation. So only open
  * operations are kept in memory. Events of the nemesis are passed to `nemesis`.
  */
-export function* operationsOf(
+export function* streamOperations(
   history: Iterable<HistoryEvent>,
   nemesis: (event: HistoryEvent) => void = () => undefined,
 ): Generator<ExportedOperation> {
@@ -142,7 +142,7 @@ class SentMessages {
 const envelope: ReadonlySet<string> = new Set(['node', 'boot', 'seq', 'at', 'event', 'to', 'type']);
 
 /** The fields of an event besides node, time and kind: for a `send`, the content of the message. */
-export function contentOf(event: TraceEvent): JsonObject {
+export function eventPayload(event: TraceEvent): JsonObject {
   return Object.fromEntries(Object.entries(event).filter(([name]) => !envelope.has(name)));
 }
 
@@ -257,19 +257,22 @@ class LoggedReceipts {
   }
 
   sent(message: SentMessage, event: TraceEvent): void {
-    this.#sent.add(keyOf(message, JSON.stringify(contentOf(event))), message);
+    this.#sent.add(messageContentKey(message, JSON.stringify(eventPayload(event))), message);
   }
 
   /** Deliveries up to and including this moment. They come before the node's events of the same microsecond, which they mostly cause. */
   *until(at: number): Generator<NodeStep> {
     for (; this.#next.done !== true && this.#next.value.atMs <= at; this.#next = this.#deliveries.next()) {
       const delivery = this.#next.value;
-      const message = this.#sent.find(keyOf(delivery, delivery.content));
+      const message = this.#sent.find(messageContentKey(delivery, delivery.content));
       if (message !== undefined) yield { kind: 'receive', node: delivery.to, atMs: delivery.atMs, message };
     }
   }
 }
 
-function keyOf({ from, to, type }: { readonly from: string; readonly to: string; readonly type: string }, content: string): string {
+function messageContentKey(
+  { from, to, type }: { readonly from: string; readonly to: string; readonly type: string },
+  content: string,
+): string {
   return `${from} ${to} ${type} ${content}`;
 }

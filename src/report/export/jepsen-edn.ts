@@ -21,7 +21,7 @@ export function* writeJepsenEdn({ name, plan, history }: ExportSource): Generato
       keyed ??= event.key !== undefined;
       requireUnambiguous(event, keyed, name);
     }
-    yield `${eventOf(event)}\n`;
+    yield `${formatEdnEvent(event)}\n`;
   }
 }
 
@@ -40,7 +40,7 @@ function requireUnambiguous({ index, key, value }: ClientEvent, keyed: boolean, 
     );
 }
 
-function eventOf(event: HistoryEvent): string {
+function formatEdnEvent(event: HistoryEvent): string {
   const { index, time, process, type, f, value } = event;
   const fields = [
     `:index ${index}`,

@@ -1,6 +1,14 @@
 import { badInput, getOrInsert, type NodeId } from '../../core/index.ts';
 import { brief, formatCount, readable } from '../words/index.ts';
-import { contentOf, type ExportOptions, type ExportSource, isInside, type NodeStep, nodeSteps, type SentMessage } from './export-source.ts';
+import {
+  type ExportOptions,
+  type ExportSource,
+  eventPayload,
+  isInside,
+  type NodeStep,
+  nodeSteps,
+  type SentMessage,
+} from './export-source.ts';
 
 /**
  * A log for ShiViz (bestchai.bitbucket.io/shiviz), which draws the happened-before relation between events. Open it there as a file: its
@@ -23,7 +31,7 @@ export function* writeShiviz(source: ExportSource, options: ExportOptions): Gene
     if (!isInside(options.window, step.atMs)) continue;
     count += 1;
     const clock = clocks.tick(step);
-    yield `${step.atMs.toFixed(3)} ms ${sentenceOf(step)}\n${hostOf(step.node)} ${JSON.stringify(clock)}\n`;
+    yield `${step.atMs.toFixed(3)} ms ${describeNodeStep(step)}\n${hostOf(step.node)} ${JSON.stringify(clock)}\n`;
   }
   if (count === 0)
     options.warn(
@@ -59,9 +67,9 @@ class Clocks {
   }
 }
 
-function sentenceOf(step: NodeStep): string {
+function describeNodeStep(step: NodeStep): string {
   if (step.kind === 'receive') return `receive ${shown(step.message.type)} from ${shown(step.message.from)}`;
-  const content = brief(readable(JSON.stringify(contentOf(step.event))), CONTENT_CHARS_MAX);
+  const content = brief(readable(JSON.stringify(eventPayload(step.event))), CONTENT_CHARS_MAX);
   if (step.kind === 'send') return `send ${shown(step.message.type)} to ${shown(step.message.to)} ${content}`;
   return `${shown(step.event.event)} ${content}`;
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { codeOf, decodeVarints, encodeVarints } from './payload.ts';
+import { createColumnCode, decodeVarints, encodeVarints } from './payload.ts';
 
 const clientCount = 7;
 const index = fc.integer({ min: -1, max: 5000 });
@@ -17,8 +17,8 @@ it.each(['node', 'key', 'input', 'output', 'completionIndex', 'error', 'duration
         invokeIndex: all.map(({ invokeIndex }) => invokeIndex),
       };
       const values = all.map(({ value }) => value);
-      const back = decodeVarints(encodeVarints(values, codeOf(name, before, clientCount).encode), new Int32Array(values.length));
-      codeOf(name, before, clientCount).decode(back);
+      const back = decodeVarints(encodeVarints(values, createColumnCode(name, before, clientCount).encode), new Int32Array(values.length));
+      createColumnCode(name, before, clientCount).decode(back);
       expect([...back]).toEqual(values);
     }),
   );
@@ -32,8 +32,8 @@ it('the codes of process numbers and times restore values beyond 32 bits', () =>
         ['process', processes],
         ['startUs', times],
       ] as const) {
-        const back = decodeVarints(encodeVarints(values, codeOf(name, {}, clientCount).encode), new Float64Array(values.length));
-        codeOf(name, {}, clientCount).decode(back);
+        const back = decodeVarints(encodeVarints(values, createColumnCode(name, {}, clientCount).encode), new Float64Array(values.length));
+        createColumnCode(name, {}, clientCount).decode(back);
         expect([...back]).toEqual(values);
       }
     }),
@@ -42,8 +42,8 @@ it('the codes of process numbers and times restore values beyond 32 bits', () =>
 
 it('likely values take one byte', () => {
   const values = Array.from({ length: 1000 }, (_, i) => i);
-  expect(encodeVarints(values, codeOf('input', {}, clientCount).encode)).toHaveLength(1000);
+  expect(encodeVarints(values, createColumnCode('input', {}, clientCount).encode)).toHaveLength(1000);
   const completions = values.map((i) => i * 2 + 3);
   const before = { invokeIndex: values.map((i) => i * 2) };
-  expect(encodeVarints(completions, codeOf('completionIndex', before, clientCount).encode)).toHaveLength(1000);
+  expect(encodeVarints(completions, createColumnCode('completionIndex', before, clientCount).encode)).toHaveLength(1000);
 });

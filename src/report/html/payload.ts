@@ -13,7 +13,7 @@ import { absent, columnNames, type MessageColumns, messageColumnNames, type Oper
 export function encodePayload(data: ReportData): Uint8Array {
   const clientCount = clientCountOf(data);
   const columns = [
-    ...columnNames.map((name) => encodeVarints(data.operations[name], codeOf(name, data.operations, clientCount).encode)),
+    ...columnNames.map((name) => encodeVarints(data.operations[name], createColumnCode(name, data.operations, clientCount).encode)),
     ...messageColumnNames.map((name) => encodeVarints(data.messages[name], messageCodeOf(name, data.messages).encode)),
   ];
   const stored: StoredReport = {
@@ -59,7 +59,7 @@ export function decodePayload(bytes: Uint8Array): ReportData {
   };
   const operations: Partial<Record<ColumnName, Column>> = {};
   for (const name of columnNames)
-    operations[name] = next(data.operations.count, name.endsWith('Us'), codeOf(name, operations, clientCount));
+    operations[name] = next(data.operations.count, name.endsWith('Us'), createColumnCode(name, operations, clientCount));
   const messages: Partial<Record<MessageColumnName, Column>> = {};
   for (const name of messageColumnNames) messages[name] = next(data.messages.count, name.endsWith('Us'), messageCodeOf(name, messages));
   return {
@@ -109,7 +109,7 @@ type Column = Float64Array | Int32Array;
 type Before = Pick<OperationColumns, 'process' | 'input' | 'invokeIndex'>;
 
 /** Each column needs a new code, because a code remembers earlier values. */
-export function codeOf(name: string, before: Partial<Before>, clientCount: number): ColumnCode {
+export function createColumnCode(name: string, before: Partial<Before>, clientCount: number): ColumnCode {
   switch (name) {
     case 'startUs':
     case 'invokeIndex':

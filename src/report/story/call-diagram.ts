@@ -53,7 +53,7 @@ export function diagramOf(story: CallStory, faults: readonly FaultInterval[], ci
   const ofEvents = events.map((event, i): DiagramRow => {
     if (event.type === 'disconnect') return disconnectNote(event, faults);
     if (event.role === 'error')
-      return { type: 'note', atMs: event.atMs, text: `${nameOf(event.to)} gets an error: ${labelOf(event.text, id)}` };
+      return { type: 'note', atMs: event.atMs, text: `${endpointLabel(event.to)} gets an error: ${abbreviateCallLabel(event.text, id)}` };
     return arrowOf(event, id, events.slice(0, i));
   });
   const cited = new Set(citation.split(/[\s(),]+/));
@@ -70,7 +70,7 @@ export function diagramOf(story: CallStory, faults: readonly FaultInterval[], ci
 }
 
 /** The rest of the page calls the thread `c2` "client 2". */
-export function nameOf(endpoint: Endpoint): string {
+export function endpointLabel(endpoint: Endpoint): string {
   return isClient(endpoint) ? `client ${endpoint.slice(1)}` : endpoint;
 }
 
@@ -87,7 +87,7 @@ function arrowOf(message: CallMessage, id: number, earlier: readonly CallEvent[]
     other.type === 'message' && other.role === role && other.from === from && other.to === to && text.includes(other.text);
   const remarks = describeDelivery(message);
   if ((role === 'id' || role === 'request') && earlier.some(isSame)) remarks.push('sent again');
-  return { type: 'arrow', atMs, message, label: labelOf(text, id), isLost: isLost(message), remarks };
+  return { type: 'arrow', atMs, message, label: abbreviateCallLabel(text, id), isLost: isLost(message), remarks };
 }
 
 export function isLost(event: CallEvent): boolean {
@@ -102,7 +102,7 @@ function describeDelivery({ atMs, delivery }: CallMessage): string[] {
 }
 
 /** Leaves out the lines that look like headers, unless they have the id. A long label keeps its beginning and the id. */
-function labelOf(text: string, id: number): string {
+function abbreviateCallLabel(text: string, id: number): string {
   const pattern = idPattern(id);
   const lines = text.split('\n');
   const headEnd = lines.includes('') ? lines.indexOf('') : lines.length;

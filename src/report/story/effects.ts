@@ -51,7 +51,7 @@ function onProcesses({ exited, stopped, restarted, settings, unchanged, skewed, 
 function onDisks({ loss, damaged, delayed, failed, skipped }: JsonObject): string[] {
   const damages = Array.isArray(damaged) ? damaged.filter(isJsonObject) : [];
   return [
-    ...entriesOf(loss).flatMap(([node, lost]) => (isJsonObject(lost) ? describeLoss(node, lost) : [])),
+    ...entriesOrEmpty(loss).flatMap(([node, lost]) => (isJsonObject(lost) ? describeLoss(node, lost) : [])),
     ...damages.map(({ node, file, offset }) => `damaged ${file} on ${node} at offset ${offset}`),
     ...counted(delayed, (count) => `delayed ${plural(count, 'disk call')}`),
     ...counted(failed, (count) => `${plural(count, 'disk call')} failed`),
@@ -71,13 +71,15 @@ function ofOwnFault({ actions, answer = null, answers, isProven, isUnproven }: J
     ...(isUnproven === true ? ['ran, effect not checked'] : []),
     ...(Array.isArray(actions) && actions.length > 0 ? [actions.join(', then ')] : []),
     ...(answer === null ? [] : [`returned ${readableJson(answer)}`]),
-    ...entriesOf(answers).map(([node, value]) => `done for ${node}${value === null ? '' : `, with the answer ${readableJson(value)}`}`),
+    ...entriesOrEmpty(answers).map(
+      ([node, value]) => `done for ${node}${value === null ? '' : `, with the answer ${readableJson(value)}`}`,
+    ),
   ];
 }
 
 function aftermath(effect: JsonObject): string[] {
   const taken = takenForGood(effect);
-  const booted = effect['restarted'] === undefined ? entriesOf(effect['boots']).map(([node]) => node) : [];
+  const booted = effect['restarted'] === undefined ? entriesOrEmpty(effect['boots']).map(([node]) => node) : [];
   const back = booted.filter((node) => !taken.some((each) => each.node === node));
   return [...ofNodes(back, (nodes) => `${nodes} started again`), ...taken.map(({ node, why }) => `${node} stayed down: ${why}`)];
 }
@@ -99,6 +101,6 @@ function ofNodes(value: Json | undefined, describe: (nodes: string) => string): 
   return Array.isArray(value) && value.length > 0 ? [describe(list(value.map(String)))] : [];
 }
 
-function entriesOf(value: Json | undefined): [string, Json][] {
+function entriesOrEmpty(value: Json | undefined): [string, Json][] {
   return isJsonObject(value) ? Object.entries(value) : [];
 }

@@ -44,7 +44,7 @@ export function readExplanation(run: OperationRows, finding: Finding): Explanati
       rowsOf(event).map((row) => ({ row, state: state === undefined ? '' : readableJson(state) })),
     ),
     omitted: search.omitted,
-    stuck: rowOf(run, events?.stuck),
+    stuck: eventRow(run, events?.stuck),
     concurrent: rowsOf(...search.open),
     whyNot: search.whyNot.flatMap(({ invoke, next, state }) => rowsOf(invoke).map((row) => ({ row, next, state: readableJson(state) }))),
     smallest:
@@ -60,7 +60,7 @@ export function readExplanation(run: OperationRows, finding: Finding): Explanati
   };
 }
 
-export function rowOf(run: OperationRows, event: number | undefined): number | undefined {
+export function eventRow(run: OperationRows, event: number | undefined): number | undefined {
   return event === undefined ? undefined : run.rowOfEvent(event);
 }
 
@@ -99,7 +99,7 @@ export interface SceneRow {
 /**
  * The fewest operations that prove the finding: those that are impossible together, and those that the story names. Sorted by call time.
  */
-export function proofOf(run: OperationRows, finding: Finding, parts: ReadonlyMap<number, string>): Scene | undefined {
+export function buildProofScene(run: OperationRows, finding: Finding, parts: ReadonlyMap<number, string>): Scene | undefined {
   const explanation = readExplanation(run, finding);
   if (explanation?.stuck === undefined) return undefined;
   const { stuck, smallest } = explanation;

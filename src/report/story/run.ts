@@ -86,7 +86,7 @@ export function openHistory({ operations, places, unit }: DrawnHistory): Operati
 /** `areActions`: the operations are those of an application, whose values have named fields. */
 function openRows(data: Pick<ReportData, 'operations' | 'endMs'>, concurrency: number, areActions: boolean): OperationRows {
   const { operations } = data;
-  const { columns, longestMs, laneCount } = columnsOf(data, concurrency);
+  const { columns, longestMs, laneCount } = buildRunColumns(data, concurrency);
   let rowsByCompletion: Map<number, number> | undefined;
   return {
     data,
@@ -162,7 +162,7 @@ export function stateAt(node: NodeTimeline, atMs: number): 'down' | 'paused' | u
   return states.includes('down') ? 'down' : states[0];
 }
 
-export function restartsOf({ data }: Run, node: string): GracefulRestart[] {
+export function gracefulRestarts({ data }: Run, node: string): GracefulRestart[] {
   return data.verdict.faults.flatMap(({ restarts = [] }) => restarts.filter((restart) => restart.node === node));
 }
 
@@ -173,7 +173,7 @@ export function valueAt(series: NodeTimeline['applied'], atMs: number): number |
 
 const shadeByOutcome: readonly Shade[] = [shades.ok, shades.fail, shades.info, shades.open];
 
-function columnsOf(
+function buildRunColumns(
   { operations, endMs }: Pick<ReportData, 'operations' | 'endMs'>,
   concurrency: number,
 ): { readonly columns: RunColumns; readonly longestMs: number; readonly laneCount: number } {
@@ -245,7 +245,11 @@ function describeOperation(operations: OperationColumns, row: number, thread: nu
     call: `${name}${key === undefined ? '' : ` ${key}`}${argument === undefined ? '' : ` ${argument}`}`,
     f: name,
     argument,
-    result: resultOf(outcome, output ?? (outcome === 'ok' && argument === undefined && name !== 'delete' ? input : undefined), error),
+    result: formatOperationResult(
+      outcome,
+      output ?? (outcome === 'ok' && argument === undefined && name !== 'delete' ? input : undefined),
+      error,
+    ),
     outcome,
     client: `client ${thread}`,
     process: operations.process[row] ?? 0,
@@ -276,7 +280,7 @@ export function describeAttempts({ attempts }: Pick<OperationText, 'attempts'>):
   return runs.map(({ attempt, count }) => (count === 1 ? attempt : `${attempt} (${count} times)`)).join(', ');
 }
 
-function resultOf(outcome: OperationText['outcome'], output: string | undefined, error: string | undefined): string {
+function formatOperationResult(outcome: OperationText['outcome'], output: string | undefined, error: string | undefined): string {
   switch (outcome) {
     case 'ok':
       return output ?? 'ok';

@@ -1,5 +1,5 @@
 import { type AnomalyKind, type Finding, type FindingState, type Json, nameKey, type TransactionView } from '../../core/index.ts';
-import { anomalyKindOf, describeState, operationsOf, transactionsOf, wrongAnswerOf } from '../../findings/index.ts';
+import { anomalyKindOf, describeState, findingOperations, transactionsOf, wrongAnswerOf } from '../../findings/index.ts';
 import type { FaultInterval, ReportData, TraceLine } from '../data/index.ts';
 import {
   brief,
@@ -12,7 +12,7 @@ import {
   type Step,
   stepsOfTransactions,
 } from '../words/index.ts';
-import { readExplanation, rowOf } from './explanation.ts';
+import { eventRow, readExplanation } from './explanation.ts';
 import { epochText, isCompleteAt, type OperationRows, openRun, type Run, roleAgeMs, roleAt, stateAt } from './run.ts';
 
 const NO_FAULT = 'No fault was active in that time.';
@@ -67,18 +67,18 @@ function clientStory(run: Run, finding: Finding, kind: AnomalyKind, stuck: numbe
   const faults = finding.cause?.faults ?? [];
   const rows = {
     kind,
-    stuck: rowOf(run, answer) ?? stuck,
-    missed: rowOf(run, missed),
-    wrote: rowOf(run, wrote),
-    witness: rowOf(run, witness),
-    further: further?.flatMap((event) => rowOf(run, event) ?? []),
+    stuck: eventRow(run, answer) ?? stuck,
+    missed: eventRow(run, missed),
+    wrote: eventRow(run, wrote),
+    witness: eventRow(run, witness),
+    further: further?.flatMap((event) => eventRow(run, event) ?? []),
     faults,
     otherKey,
     states: finding.states ?? [],
   };
   return {
     sentences: sentencesOf(run, rows),
-    parts: partsOf(run, finding),
+    parts: operationRolesByRow(run, finding),
   };
 }
 
@@ -208,9 +208,9 @@ function removedBy({ removed }: FaultInterval): string {
   return removed === undefined ? '' : ` ${readable(removed.briefly.slice(0, REMOVALS_DESCRIBED_MAX).join(' '))}`;
 }
 
-export function partsOf(run: OperationRows, finding: Finding): ReadonlyMap<number, string> {
+export function operationRolesByRow(run: OperationRows, finding: Finding): ReadonlyMap<number, string> {
   const parts = new Map<number, string>();
-  for (const { event, role } of operationsOf(finding)) {
+  for (const { event, role } of findingOperations(finding)) {
     const row = run.rowOfEvent(event);
     if (row !== undefined) parts.set(row, role);
   }
@@ -219,7 +219,7 @@ export function partsOf(run: OperationRows, finding: Finding): ReadonlyMap<numbe
 
 /** The checker's message tells what the nodes did, so there are no steps. */
 function nodeStory(run: Run, finding: Finding): Story | undefined {
-  return anchorOf(run, finding) === undefined ? undefined : { sentences: [], parts: partsOf(run, finding) };
+  return anchorOf(run, finding) === undefined ? undefined : { sentences: [], parts: operationRolesByRow(run, finding) };
 }
 
 /** The operations of a finding, as rows of the run. */
@@ -265,7 +265,7 @@ export function describeCall(run: OperationRows, row: number): string {
     case 'delete':
       return `${who} deleted${where}${at}`;
     case 'cas': {
-      const pair = pairOf(argument);
+      const pair = parseArgumentPair(argument);
       return pair === undefined
         ? `${who} called cas${where} ${what}${at}`
         : `${who} asked to replace ${pair[0]} by ${pair[1]} in${where}${at}`;
@@ -291,7 +291,7 @@ function describeAnswer(run: Run, row: number): string {
     : `got no clear answer (${shown})`;
 }
 
-function pairOf(argument: string | undefined): readonly [string, string] | undefined {
+function parseArgumentPair(argument: string | undefined): readonly [string, string] | undefined {
   try {
     const value = JSON.parse(argument ?? '') as Json;
     if (!Array.isArray(value) || value.length !== 2) return undefined;
@@ -452,12 +452,12 @@ export function anchorOf(run: Run, finding: Finding): Anchor | undefined {
     const endMs = run.endMs(row);
     return { atMs: (startMs + endMs) / 2, spanMs: endMs - startMs, row };
   }
-  const last = linesOf(run, finding).at(-1);
+  const last = citedTraceLines(run, finding).at(-1);
   return last === undefined ? undefined : { atMs: Math.min(Math.max(0, last.atMs), run.data.endMs), spanMs: 0 };
 }
 
 /** The trace events that the finding names, in order of time. */
-export function linesOf(run: Run, finding: Finding): readonly TraceLine[] {
+export function citedTraceLines(run: Run, finding: Finding): readonly TraceLine[] {
   const named = new Set((finding.trace ?? []).map(({ node, boot, seq }) => `${node}/${boot}/${seq}`));
   return run.data.traceLines.filter(({ node, boot, seq }) => named.has(`${node}/${boot}/${seq}`)).sort((a, b) => a.atMs - b.atMs);
 }

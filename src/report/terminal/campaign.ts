@@ -80,7 +80,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   const { gate = [], shard, outcome } = summary;
   const counts = countRuns(document);
   const states = runStates.flatMap((state) => (counts[state] === 0 ? [] : [countTexts[state](counts[state])]));
-  const { word, sentence } = outcomeOf(document);
+  const { word, sentence } = summarizeCampaignOutcome(document);
   const limits = limitLines(gate, colors, document);
   // The longest outage may be in a run that is only counted.
   const faults = document.beyond === undefined ? summary.runs.flatMap((run) => run.faults) : [];
@@ -134,7 +134,7 @@ export function pageLine(page: string, colors: Colors): string {
 }
 
 /** The first word and sentence of the summary. Findings and limits are listed below, so the sentence only counts them. */
-function outcomeOf(document: CampaignDocument): { readonly word: string; readonly sentence: string } {
+function summarizeCampaignOutcome(document: CampaignDocument): { readonly word: string; readonly sentence: string } {
   const { summary } = document;
   const { outcome, runs, gate = [], violated } = summary;
   const word = outcomeTitle(summary).toUpperCase();
@@ -267,7 +267,7 @@ export function limitLines(gate: readonly GateResult[], colors: Colors, document
       const { state, note } = result;
       const [measured, allowed] = compareToLimit(result);
       const paint = state === 'failed' ? colors.red : colors.yellow;
-      const file = sourceOf(result, document);
+      const file = limitSourceFile(result, document);
       const noteText = note === undefined ? '' : `  ${colors.dim(brief(readable(note), NOTE_CHARS_MAX))}`;
       return `  ${paint(signs[state])} ${(names[i] ?? '').padEnd(width)}  ${paint(readable(measured === 'nothing' ? 'not measured' : measured))}, ${readable(allowed)}${file === undefined ? '' : ` by ${readable(file)}`}${noteText}`;
     }),
@@ -277,7 +277,7 @@ export function limitLines(gate: readonly GateResult[], colors: Colors, document
 }
 
 /** The file that sets the limit: the baseline, or the suite. */
-function sourceOf({ limit, entry }: GateResult, document: CampaignDocument | undefined): string | undefined {
+function limitSourceFile({ limit, entry }: GateResult, document: CampaignDocument | undefined): string | undefined {
   if (!limit.startsWith('baseline-')) return document?.file;
   return document?.entries?.find(({ name }) => name === entry)?.limits?.baseline?.file;
 }

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { type CrashResult, isKnown, type Ms, type RunSummary } from '../../core/index.ts';
 import {
+  crashFindingFacts,
   describeCoverage,
   doubtsOf,
-  factsOf,
   formatCount,
   formatDuration,
   goalFacts,
@@ -32,7 +32,7 @@ export function formatCrashSearch(run: RunSummary, shown: (path: string) => stri
     '',
     ...findings.flatMap((finding) => [
       ...(finding === first && finding.headline === headline ? [] : [`  ${colors.red(readable(finding.headline))}`]),
-      ...factsOf(finding).flatMap(([label, texts]) => facts(label, texts)),
+      ...crashFindingFacts(finding).flatMap(([label, texts]) => facts(label, texts)),
       ...facts('history', finding.report === undefined ? [] : [shown(finding.report)]),
       '',
     ]),

@@ -12,7 +12,7 @@ export function overviewBlocks(rows: readonly OverviewRow[], { verbose = false }
     if (label === 'not tested')
       return block(
         'notes',
-        itemsOf(lines).flatMap((item) => labeled(label, [item])),
+        splitListItems(lines).flatMap((item) => labeled(label, [item])),
       );
     if (label === 'downtime') {
       // A violation always has room for the figure, but its explanation matters more than the other lines.
@@ -33,6 +33,6 @@ export function overviewBlocks(rows: readonly OverviewRow[], { verbose = false }
 }
 
 /** Each gets a line with the label, so that a search of a log finds it. */
-function itemsOf(lists: readonly string[]): string[] {
+function splitListItems(lists: readonly string[]): string[] {
   return lists.flatMap((list) => list.split('; '));
 }

@@ -94,9 +94,9 @@ export function fitScreen(parts: readonly Part[], { verbose }: TerminalOptions):
       const before = linesOf(each);
       // Stands in for the block, so that the gap before it is counted.
       shown.set(each, ['']);
-      const room = SCREEN_ROWS - rowsOf(joinParts(withNotice, linesOf)) + 1;
+      const room = SCREEN_ROWS - countScreenRows(joinParts(withNotice, linesOf)) + 1;
       const lines = firstRows(each, Math.min(room, shares[each.kind][round]));
-      shown.set(each, rowsOf(lines) >= rowsOf(before) ? lines : before);
+      shown.set(each, countScreenRows(lines) >= countScreenRows(before) ? lines : before);
     }
   }
   const isWhole = blocks.every((each) => shown.get(each)?.join() === each.lines.join());
@@ -109,15 +109,15 @@ function firstRows({ kind, lines }: Block, rowCount: number): string[] {
   const { most, ofEachLine = most, hasWholeLines } = shares[kind];
   const taken: string[] = [];
   for (const line of lines) {
-    const room = Math.min(ofEachLine, rowCount - rowsOf(taken));
-    if (room <= 0 || (hasWholeLines && rowsOf([line]) > room)) break;
+    const room = Math.min(ofEachLine, rowCount - countScreenRows(taken));
+    if (room <= 0 || (hasWholeLines && countScreenRows([line]) > room)) break;
     taken.push(cutLine(line, room, SCREEN_COLUMNS));
   }
   // The first of such lines only introduces the others.
   return hasWholeLines && taken.length === 1 && lines.length > 1 ? [] : taken;
 }
 
-function rowsOf(lines: readonly string[]): number {
+function countScreenRows(lines: readonly string[]): number {
   return lines.reduce((sum, line) => sum + countRows(line, SCREEN_COLUMNS), 0);
 }
 

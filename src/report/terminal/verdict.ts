@@ -13,6 +13,7 @@ import { findingsInOrder } from '../../findings/index.ts';
 import {
   brief,
   causeOfFailure,
+  checkerReason,
   countFaultStates,
   countRules,
   describeDowntime,
@@ -32,7 +33,6 @@ import {
   overviewOfRun,
   overviewRows,
   readable,
-  reasonOf,
   summaryLines,
   titleOfChecker,
   whySkipped,
@@ -56,7 +56,7 @@ export function formatVerdict(verdict: RunVerdict, options: VerdictOptions = {})
   const headline = readable(explainOutcome(verdict).headline);
   const first =
     verdict.expected === true ? `${formatRunLine(verdict, options)}\n  ${headline}` : `${outcomeWord(verdict, colors)}  ${headline}`;
-  return textOf(verdict, [block('headline', [first]), ...detailsOf(verdict, options)], options);
+  return joinVerdictParts(verdict, [block('headline', [first]), ...detailsOf(verdict, options)], options);
 }
 
 /**
@@ -78,10 +78,10 @@ function outcomeWord(verdict: RunVerdict, colors: Colors): string {
 
 /** Everything below the headline of a run. */
 export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = {}): string {
-  return textOf(verdict, detailsOf(verdict, options), options);
+  return joinVerdictParts(verdict, detailsOf(verdict, options), options);
 }
 
-function textOf({ outcome }: RunVerdict, parts: readonly Part[], options: TerminalOptions): string {
+function joinVerdictParts({ outcome }: RunVerdict, parts: readonly Part[], options: TerminalOptions): string {
   return `${(outcome === 'violation' ? fitScreen(parts, options) : allLines(parts)).join('\n')}\n`;
 }
 
@@ -154,7 +154,7 @@ function checkerParts(verdict: RunVerdict, verbose: boolean, colors: Colors): Pa
     checkerLine(
       titleOfChecker(name).padEnd(width),
       result,
-      onlyRepeats(name, result) ? undefined : reasonOf(verdict, name),
+      onlyRepeats(name, result) ? undefined : checkerReason(verdict, name),
       verbose,
       colors,
     ),

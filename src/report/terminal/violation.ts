@@ -13,9 +13,18 @@ import {
   nameScenarios,
   type Outline,
   oneOfEachKind,
-  outlineOf,
+  outlineViolation,
 } from '../../findings/index.ts';
-import { capitalize, commandsOf, explainOutcome, failedNodeLines, oneLine, plural, readable, withoutHeadline } from '../words/index.ts';
+import {
+  capitalize,
+  explainOutcome,
+  failedNodeLines,
+  nextStepCommands,
+  oneLine,
+  plural,
+  readable,
+  withoutHeadline,
+} from '../words/index.ts';
 import {
   adviceLines,
   colorsOf,
@@ -33,17 +42,17 @@ const INDENT = '    ';
 
 /** When it happened, the first finding, the harm that clients saw, and the advice. Empty if no finding proves the violation. */
 export function storyParts(verdict: RunVerdict, options: TerminalOptions): Part[] {
-  const outline = outlineOf(verdict.results);
+  const outline = outlineViolation(verdict.results);
   if (outline === undefined) return [];
   const { first, harm } = outline;
-  const repeats = kindsOf(outline)[0]?.repeats ?? 0;
-  const parts: Part[] = [whenBlock(first.finding), gap, ...explanationOf(first.finding, verdict, options, nameBesideHeadline(outline))];
+  const repeats = distinctFindingKinds(outline)[0]?.repeats ?? 0;
+  const parts: Part[] = [whenBlock(first.finding), gap, ...explanationBlocks(first.finding, verdict, options, nameBesideHeadline(outline))];
   parts.push(block('detail', repeats === 0 ? [] : [INDENT + describeRepetitions(repeats).trim()]));
   // The crash of a node is often only a consequence, and its log then matters less than the first finding.
   parts.push(block(first.checker === 'crashes' || first.checker === 'liveness' ? 'log' : 'detail', logLines(verdict)));
   if (harm !== undefined) {
     const title = `  ${colorsOf(options).red(readable(describeFinding(harm.finding)))}`;
-    const lines = explanationOf(harm.finding, verdict, options).flatMap((each) => each.lines);
+    const lines = explanationBlocks(harm.finding, verdict, options).flatMap((each) => each.lines);
     parts.push(gap, block('steps', [title, ...lines]));
   } else if (first.finding.trace !== undefined) {
     // A broken rule of the nodes does not say whether clients have noticed.
@@ -82,17 +91,17 @@ function nameBesideHeadline(outline: Outline): string {
 }
 
 /** The numbered steps of a finding, or else its message after `prefix`. Then what the system says about it. */
-function explanationOf(finding: Finding, verdict: RunVerdict, options: TerminalOptions, prefix = ''): Block[] {
+function explanationBlocks(finding: Finding, verdict: RunVerdict, options: TerminalOptions, prefix = ''): Block[] {
   const position = findingsInOrder(verdict.results).findIndex((each) => each.finding === finding);
   const steps = stepLines(options.stepsOf?.(verdict)[position]) ?? transactionLines(finding);
   return [
-    steps === undefined ? block('message', indented([prefix + messageOf(finding)])) : block('steps', indented(steps)),
+    steps === undefined ? block('message', indented([prefix + messageBelowHeadline(finding)])) : block('steps', indented(steps)),
     block('message', indented([readable(finding.note ?? '')])),
   ];
 }
 
 /** If the headline has the whole message, this says why the rule matters. */
-function messageOf(finding: Finding): string {
+function messageBelowHeadline(finding: Finding): string {
   const message = withoutHeadline(finding.message, describeFinding(finding)) || (finding.about?.why ?? '');
   return describeLoss(finding) + readable(message, { lines: true });
 }
@@ -105,9 +114,9 @@ export function logLines(verdict: RunVerdict): string[] {
 
 /** The kinds of findings that `storyParts` does not tell. `--verbose` explains each. */
 export function otherKindsBlock(verdict: RunVerdict, options: TerminalOptions): Block {
-  const outline = outlineOf(verdict.results);
+  const outline = outlineViolation(verdict.results);
   if (outline === undefined) return block('otherKinds', []);
-  const kinds = kindsOf(outline);
+  const kinds = distinctFindingKinds(outline);
   const titles = kinds.map(({ finding }) => describeFinding(finding));
   const others = kinds.filter(({ finding }) => finding !== outline.first.finding && finding !== outline.harm?.finding);
   // The same kind may be found in another service.
@@ -117,7 +126,7 @@ export function otherKindsBlock(verdict: RunVerdict, options: TerminalOptions): 
   const lines = others.slice(0, KINDS_SHOWN_MAX).flatMap(({ finding, repeats }) => {
     const title = readable(describeFinding(finding));
     if (options.verbose !== true) return [title];
-    const explanation = explanationOf(finding, verdict, options).flatMap((each) => each.lines);
+    const explanation = explanationBlocks(finding, verdict, options).flatMap((each) => each.lines);
     return [title + describeRepetitions(repeats), ...explanation];
   });
   const rest = others.length > KINDS_SHOWN_MAX ? [`and ${plural(others.length - KINDS_SHOWN_MAX, 'more kind')} in the report`] : [];
@@ -126,7 +135,7 @@ export function otherKindsBlock(verdict: RunVerdict, options: TerminalOptions): 
   return block('otherKinds', labeled('also found', [opening, ...lines, ...further.map((title) => readable(oneLine(title))), ...rest]));
 }
 
-function kindsOf({ first, harm, later }: Outline): ReturnType<typeof oneOfEachKind> {
+function distinctFindingKinds({ first, harm, later }: Outline): ReturnType<typeof oneOfEachKind> {
   return oneOfEachKind([first, harm ?? [], later].flat().map(({ finding }) => finding));
 }
 
@@ -135,7 +144,7 @@ export function commandBlocks(run: RunSummary, options: TerminalOptions & { read
   const colors = colorsOf(options);
   const page = run.dir === undefined || run.noReport === true ? [] : [colors.underline(readable(join(run.dir, 'report.html')))];
   const report = options.reportBy === undefined ? page : [colors.bold(readable(options.reportBy))];
-  const commands = commandsOf(run).map(({ label, command }) => block('command', labeled(label, [colors.bold(readable(command))])));
+  const commands = nextStepCommands(run).map(({ label, command }) => block('command', labeled(label, [colors.bold(readable(command))])));
   return [
     block('command', labeled('report', report)),
     ...commands.slice(0, 1),

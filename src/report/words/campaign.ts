@@ -214,7 +214,7 @@ export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'r
     }
     case 'violation':
       if (summary.violated === 'limit') return summary.reason ?? describeGate(gate);
-      return `${countOf(counts.violation, total)} found a violation${first('violation')}`;
+      return `${formatRunShare(counts.violation, total)} found a violation${first('violation')}`;
     case 'inconclusive':
       return describeUndecided(reasons, gate, of('inconclusive')[0]);
     case 'broken':
@@ -298,7 +298,7 @@ export function groupBy<T>(items: Iterable<T>, keyOf: (item: T) => string): Map<
   return groups;
 }
 
-function countOf(count: number, all: number): string {
+function formatRunShare(count: number, all: number): string {
   return all === 1 ? 'The run' : `${formatCount(count)} of ${plural(all, 'run')}`;
 }
 

@@ -34,7 +34,7 @@ export function summarizeCrashSearch(crash: CrashResult, known: readonly KnownFi
   const others = findings
     .filter((finding) => finding !== lead && !isKnown(finding))
     .map(({ headline, reproduce }) => `${headline}. Again: ${reproduce}`);
-  const facts = (lead === undefined ? [] : factsOf(lead)).flatMap(([label, lines]) =>
+  const facts = (lead === undefined ? [] : crashFindingFacts(lead)).flatMap(([label, lines]) =>
     label === 'operations' ? [] : `${label}: ${lines[0]}`,
   );
   const coverage = `Covered ${describeCoverage(crash)}.`;
@@ -88,7 +88,7 @@ export function describeCoverage({ points, coveredPoints, coveredByKind, states 
 }
 
 /** What a finding shows, by label. */
-export function factsOf(finding: CrashFinding): (readonly [label: string, lines: readonly string[]])[] {
+export function crashFindingFacts(finding: CrashFinding): (readonly [label: string, lines: readonly string[]])[] {
   const { headline, lastLine, loss, models, isConfirmed, ending, output, fix, reproduce } = finding;
   const confirmation = isConfirmed ? 'by killing the program at this operation' : 'no: the check passed after real kills at this operation';
   const failing = (fails: boolean): string[] => Object.keys(models ?? {}).filter((name) => models?.[name] === fails);

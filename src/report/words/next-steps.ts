@@ -6,7 +6,11 @@ export interface LabeledCommand {
 }
 
 /** The commands with which every output ends a run. A violation that the suite expects needs no next step. */
-export function commandsOf({ reproduce, nextSteps, expected }: Pick<RunSummary, 'reproduce' | 'nextSteps' | 'expected'>): LabeledCommand[] {
+export function nextStepCommands({
+  reproduce,
+  nextSteps,
+  expected,
+}: Pick<RunSummary, 'reproduce' | 'nextSteps' | 'expected'>): LabeledCommand[] {
   const commands = [{ label: 'again', command: reproduce }];
   if (expected === true) return commands;
   if (nextSteps?.scenario !== undefined) commands.push({ label: 'run alone', command: nextSteps.scenario });
@@ -15,6 +19,6 @@ export function commandsOf({ reproduce, nextSteps, expected }: Pick<RunSummary, 
 }
 
 /** `again: npx faultline run ...`, a line for each command. */
-export function commandLines(run: Parameters<typeof commandsOf>[0]): string[] {
-  return commandsOf(run).map(({ label, command }) => `${label}: ${command}`);
+export function commandLines(run: Parameters<typeof nextStepCommands>[0]): string[] {
+  return nextStepCommands(run).map(({ label, command }) => `${label}: ${command}`);
 }

@@ -23,8 +23,8 @@ import {
   describeViolation,
   findingsInOrder,
   leadingFinding,
-  levelsOf,
-  outlineOf,
+  outlineViolation,
+  parseConsistencyLevels,
 } from '../../findings/index.ts';
 import { countFaultStates, describeEffectiveFaults } from './faults.ts';
 import { causeOfFailure, explainFailure } from './readable.ts';
@@ -104,7 +104,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
     `${capitalize(plural(verdict.ops.ok, 'operation'))} succeeded, ${formatCount(verdict.ops.fail)} failed and ${formatCount(verdict.ops.info)} ended unknown, in ${describeDuration(verdict)}${describeActiveFaults(verdict)}.`,
     ...sentencesOfNote(verdict.note),
   ];
-  const [levels] = Object.values(results).flatMap((result) => levelsOf(result) ?? []);
+  const [levels] = Object.values(results).flatMap((result) => parseConsistencyLevels(result) ?? []);
   const lacksInvariants = verdict.goals?.some(({ id }) => id === STORED_DATA_GOAL_ID) === true;
   const plain = results['invariants']?.verdict === 'valid' && !lacksInvariants ? 'The invariants hold' : 'No checker found anything wrong';
   const otherwise = levels === undefined ? plain : `No anomaly that ${levels.consistency} forbids`;
@@ -120,7 +120,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
 }
 
 function explainViolation({ results, reason }: RunVerdict): OutcomeText {
-  const outline = outlineOf(results);
+  const outline = outlineViolation(results);
   if (outline === undefined) {
     const [name, result] = Object.entries(results).find(([, each]) => each.verdict === 'invalid' && !hasOnlyKnown(each)) ?? [];
     return { headline: `${name ?? 'A checker'} found a violation`, lede: asSentence(result?.reason ?? reason ?? 'It gave no details') };
@@ -225,7 +225,7 @@ export const provesNothing = 'the run proves nothing: ';
  * The reason for a checker's verdict. In a run with a violation "the run proves nothing" is reworded: such a run has proven the violation,
  * even if too little happened for a pass.
  */
-export function reasonOf({ outcome, results }: Pick<RunVerdict, 'outcome' | 'results'>, checker: string): string | undefined {
+export function checkerReason({ outcome, results }: Pick<RunVerdict, 'outcome' | 'results'>, checker: string): string | undefined {
   const reason = results[checker]?.reason;
   if (outcome !== 'violation' || checker !== 'vacuity' || reason?.startsWith(provesNothing) !== true) return reason;
   return `too little happened for a pass: ${reason.slice(provesNothing.length)}`;

@@ -7,7 +7,7 @@ import {
   type TransactionsEvidence,
   type TransactionView,
 } from '../../core/index.ts';
-import { levelsOf, summaryOf } from '../../findings/index.ts';
+import { parseConsistencyLevels, summarySentences } from '../../findings/index.ts';
 
 /** A numbered step of a finding, or a line between such steps. */
 export type Step = string | { readonly unnumbered: string };
@@ -61,12 +61,12 @@ export function describeOmitted({ stepsOmitted }: TransactionView): string | und
 
 /** What a checker counted, such as lost and stale elements. Empty for a checker without a summary. */
 export function summaryLines(result: Pick<CheckerResult, 'data'>): string[] {
-  return summaryOf(result).map((line) => readable(line));
+  return summarySentences(result).map((line) => readable(line));
 }
 
 /** Sentences about the levels that a history does not refute. Empty for the result of a checker without levels. */
 export function levelLines(result: Pick<CheckerResult, 'data' | 'verdict'>): string[] {
-  const levels = levelsOf(result);
+  const levels = parseConsistencyLevels(result);
   if (levels === undefined) return [];
   const { consistency, notRefuted, allowed, notes } = levels;
   // With nothing to check, no level is listed although none is refuted.

@@ -4,6 +4,7 @@ import type { Finding, JsonObject, RunVerdict } from '../../core/index.ts';
 import { anyCharacter } from '../../core/test-characters.ts';
 import { describeClientLoss, describeFinding, describeLoss, findingsInOrder, leadingFinding } from '../../findings/index.ts';
 import {
+  checkerReason,
   describeDuration,
   describeLimit,
   describeLoad,
@@ -15,7 +16,6 @@ import {
   formatNumber,
   readable,
   readableJson,
-  reasonOf,
 } from './index.ts';
 
 const verdict: RunVerdict = {
@@ -89,8 +89,10 @@ describe('the description of a run', () => {
     const results = {
       vacuity: { verdict: 'unknown', reason: 'the run proves nothing: 1 of 1 faults met no traffic', findings: [] },
     } as const;
-    expect(reasonOf({ outcome: 'violation', results }, 'vacuity')).toBe('too little happened for a pass: 1 of 1 faults met no traffic');
-    expect(reasonOf({ outcome: 'inconclusive', results }, 'vacuity')).toBe('the run proves nothing: 1 of 1 faults met no traffic');
+    expect(checkerReason({ outcome: 'violation', results }, 'vacuity')).toBe(
+      'too little happened for a pass: 1 of 1 faults met no traffic',
+    );
+    expect(checkerReason({ outcome: 'inconclusive', results }, 'vacuity')).toBe('the run proves nothing: 1 of 1 faults met no traffic');
   });
 });
 

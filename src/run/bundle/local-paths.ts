@@ -25,7 +25,7 @@ export function recordWithoutPaths(runFolders: readonly string[]): (text: string
     ...runFolders.map((folder) => [folder, '.'] as const),
   ]);
   const innerFirst = [...folders].sort(([a], [b]) => b.length - a.length);
-  const patterns = innerFirst.map(([folder, short]) => ({ pattern: patternOf(folder), short }));
+  const patterns = innerFirst.map(([folder, short]) => ({ pattern: folderPattern(folder), short }));
   return (text) => {
     if (!text.includes('/')) return text;
     const shortened = patterns.reduce((rest, { pattern, short }) => rest.replace(pattern, short), text);
@@ -35,7 +35,7 @@ export function recordWithoutPaths(runFolders: readonly string[]): (text: string
 
 /** For a plan or a description, which must still run. `top`: how the text refers to the bundle's folder. `moved` gets the new place of each outside file. */
 export function inputWithoutPaths(text: string, top: string, moved: (path: string) => void): string {
-  return text.replace(patternOf(process.cwd()), top).replace(absolutePath, (whole, path: string) => {
+  return text.replace(folderPattern(process.cwd()), top).replace(absolutePath, (whole, path: string) => {
     const isScratch = path.startsWith('/tmp/') && !existsSync(topOf(path));
     if (systemFolder.test(path) || isScratch || !isLocal(path)) return whole;
     const place = `${EXTERNAL}/${basename(path)}`;
@@ -45,7 +45,7 @@ export function inputWithoutPaths(text: string, top: string, moved: (path: strin
 }
 
 /** Matches the folder as a path and as a URL, but not as the beginning of a longer name. */
-function patternOf(folder: string): RegExp {
+function folderPattern(folder: string): RegExp {
   if (folder === '/') return /(?!)/g;
   const forms = [folder, pathToFileURL(folder).pathname].map((form) => form.replace(/\W/g, '\\$&'));
   return new RegExp(String.raw`${pathStart}(?:${forms.join('|')})(?![\w-]|\.\w)`, 'g');

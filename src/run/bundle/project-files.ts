@@ -26,7 +26,7 @@ export function filesNamedBy(description: ProjectFile): ProjectFile[] {
   // The loop also visits the files that it adds.
   for (const file of files.values()) {
     for (const path of pathsIn(file)) {
-      if (!files.has(path)) files.set(path, { path, text: textOf(path) });
+      if (!files.has(path)) files.set(path, { path, text: readProjectText(path) });
     }
   }
   return [...files.values()].slice(1);
@@ -72,7 +72,7 @@ function isPathIn(folder: string, word: string): boolean {
   return stats !== undefined && (stats.isFile() || (stats.isDirectory() && word.includes('/')));
 }
 
-function textOf(path: string): string {
+function readProjectText(path: string): string {
   if (!isCode(path) && !isYamlPath(path) && !configuration.test(path)) return '';
   return orUndefined(() => readInputFile(path, FILE_MIB_MAX)) ?? '';
 }

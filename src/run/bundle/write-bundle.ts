@@ -5,7 +5,7 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { release, type } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { badInput, defined, messageOf, type Plan, type RunVerdict, variablesOf, worldNamed } from '../../core/index.ts';
+import { badInput, composeVariableNames, defined, messageOf, type Plan, type RunVerdict, worldNamed } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
 import { type BundleVersions, renderIssue } from '../../report/index.ts';
 import { isSecretName, lineShape, logTimeShape, noteShape, observationShape, REDACTED, type Shape } from '../../secrets/index.ts';
@@ -60,7 +60,7 @@ export function writeBundle(dir: string, target: string, warn: (warning: string)
 
   const versions = versionsOf(verdict);
   write(join(target, 'versions.json'), jsonText(versions));
-  const places = description === undefined ? [] : named.map(({ path }) => placeOf(path, description));
+  const places = description === undefined ? [] : named.map(({ path }) => pathInBundle(path, description));
   const missingFiles = [...new Set([...places, ...redactor.neededPaths])].sort();
   const issue = renderIssue({
     plan: openRun(target, parsePlan).plan,
@@ -68,7 +68,7 @@ export function writeBundle(dir: string, target: string, warn: (warning: string)
     steps: stepsOf({ ...verdict, dir: target })[0] ?? [],
     versions,
     missingFiles,
-    variables: [...new Set([...env, ...secretNames, ...variablesOf(services)])],
+    variables: [...new Set([...env, ...secretNames, ...composeVariableNames(services)])],
     maskedFiles: [...inputs].filter(([, text]) => text.includes(REDACTED)).map(([path]) => path),
     leftOutBodyCount: redactor.leftOutBodyCount,
   });
@@ -92,7 +92,7 @@ function readDescription({ system: { from } }: Plan, { startedAt }: RunVerdict, 
 function inputsOf(description: ProjectFile | undefined, redactor: Redactor): Map<string, string> {
   const { plan } = redactor;
   if (description === undefined) return new Map([[runFiles.plan, jsonText(plan)]]);
-  const place = placeOf(description.path, description);
+  const place = pathInBundle(description.path, description);
   return new Map([
     [runFiles.plan, jsonText({ ...plan, system: { ...plan.system, from: `./${place}` } })],
     [place, redactor.description(description, relative(dirname(place), '') || '.')],
@@ -100,7 +100,7 @@ function inputsOf(description: ProjectFile | undefined, redactor: Redactor): Map
 }
 
 /** Files keep their places relative to the description. */
-function placeOf(path: string, description: ProjectFile): string {
+function pathInBundle(path: string, description: ProjectFile): string {
   return isInProject(description.path) ? relative('', path) : join(EXTERNAL, relative(dirname(description.path), path));
 }
 

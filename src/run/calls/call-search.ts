@@ -26,12 +26,12 @@ export class FoundCall {
 
   /** Counts a message, and returns whether it is within the bounds. */
   admits(link: Link): boolean {
-    const count = this.#countsByLink.get(keyOf(link)) ?? 0;
+    const count = this.#countsByLink.get(callLinkKey(link)) ?? 0;
     if (count >= LINK_MESSAGES_MAX || this.#count >= CALL_MESSAGES_MAX) {
       this.messagesOmitted += 1;
       return false;
     }
-    this.#countsByLink.set(keyOf(link), count + 1);
+    this.#countsByLink.set(callLinkKey(link), count + 1);
     this.#count += 1;
     return true;
   }
@@ -109,10 +109,10 @@ export class CallSearch implements TrafficListener {
   }
 
   #seen(link: Link): SeenLink {
-    return getOrInsert(this.#links, keyOf(link), () => ({ link, hasIds: false, isEncrypted: false }));
+    return getOrInsert(this.#links, callLinkKey(link), () => ({ link, hasIds: false, isEncrypted: false }));
   }
 }
 
-function keyOf({ from, to }: Link): string {
+function callLinkKey({ from, to }: Link): string {
   return `${from}>${to}`;
 }

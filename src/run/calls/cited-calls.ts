@@ -26,11 +26,11 @@ export interface CitedCall {
 
 /** Those of the leading finding come first. Each event of the history is at its `index`. */
 export function citedCalls(results: Readonly<Record<string, CheckerResult>>, history: History, concurrency: number): CitedCall[] {
-  const isCall = (index: number): boolean => idOf(citedEvent(history, index)) !== undefined;
+  const isCall = (index: number): boolean => invokedActionId(citedEvent(history, index)) !== undefined;
   const indexes = findingsInOrder(results).flatMap(({ finding }) => (finding.events ?? []).filter(isCall).slice(0, CALLS_PER_FINDING));
   return [...new Set(indexes)].flatMap((invoke) => {
     const invocation = citedEvent(history, invoke);
-    const id = idOf(invocation);
+    const id = invokedActionId(invocation);
     if (id === undefined || invocation === undefined || !isClientEvent(invocation)) return [];
     const completion = history.find(({ index, process }) => index > invoke && process === invocation.process);
     const endMs = (completion?.time ?? Number.POSITIVE_INFINITY) / 1e6;
@@ -41,14 +41,14 @@ export function citedCalls(results: Readonly<Record<string, CheckerResult>>, his
 export function idsOfCalls(history: History): CallIds {
   const ids = new CallIds();
   for (const event of history) {
-    const id = idOf(event);
+    const id = invokedActionId(event);
     if (id !== undefined) ids.add(id);
   }
   return ids;
 }
 
 /** Undefined unless the event is the invocation of an action. */
-function idOf(event: HistoryEvent | undefined): number | undefined {
+function invokedActionId(event: HistoryEvent | undefined): number | undefined {
   const id = event?.type === 'invoke' && isJsonObject(event.value) ? event.value['id'] : undefined;
   return typeof id === 'number' ? id : undefined;
 }

@@ -2,7 +2,7 @@
 import { type CallEvent, type CallLogLine, type CallStory, type Ms, type NodeId, roundMs, withoutColors } from '../../core/index.ts';
 import type { Secrets } from '../../secrets/index.ts';
 import type { RunReader } from '../../store/index.ts';
-import { linesOf } from '../checks/assertion-check.ts';
+import { streamLogLines } from '../checks/assertion-check.ts';
 import { shownText } from './shown-text.ts';
 
 export const LOG_LINES_MAX = 12;
@@ -15,7 +15,7 @@ export type LogTimes = (node: NodeId, line: number) => Ms | undefined;
 export function* timedLogLines(logs: ReturnType<RunReader['logs']>, timeOf: LogTimes | undefined): Generator<CallLogLine> {
   for (const { node, path } of logs) {
     let line = 0;
-    for (const { line: whole } of linesOf(path)) {
+    for (const { line: whole } of streamLogLines(path)) {
       line += 1;
       const stamp = timeOf === undefined ? /^\[([\d.]+) ms\] /.exec(whole) : null;
       const atMs = stamp === null ? timeOf?.(node, line) : Number(stamp[1]);

@@ -79,7 +79,7 @@ export class AssertionCheck {
       const file = join(runFiles.logs, `${node}.log`);
       let number = 0;
       try {
-        for (const { line, isLast } of existsSync(join(dir, file)) ? linesOf(join(dir, file)) : []) {
+        for (const { line, isLast } of existsSync(join(dir, file)) ? streamLogLines(join(dir, file)) : []) {
           number += 1;
           // A kill may tear a line, which then ends with the heading of the next start.
           const mayBeTorn = isLast || (line.endsWith(' ---') && line.includes(`--- ${node}, `));
@@ -187,7 +187,7 @@ export class AssertionCheck {
 }
 
 /** The lines of a log. Only the beginning of a very long one is kept. */
-export function* linesOf(path: string): Generator<{ readonly line: string; readonly isLast: boolean }> {
+export function* streamLogLines(path: string): Generator<{ readonly line: string; readonly isLast: boolean }> {
   const fd = openSync(path, 'r');
   const chunk = new Uint8Array(CHUNK_BYTES);
   const decoder = new TextDecoder();

@@ -53,7 +53,7 @@ export function checkCrashes(
   const described = new Set<string>();
   const findings = deaths.map((death): Finding => {
     const { node, boot, how, lastLines, logFile, afterOutage } = death;
-    const died = eventOf(death, history);
+    const died = findDeathEvent(death, history);
     const binary = upgradesIn(faults).findLast(({ givenAtMs }) => (givenAtMs[node] ?? Infinity) < (died?.time ?? 0) / 1e6)?.binary;
     const what =
       binary === undefined
@@ -106,7 +106,7 @@ function isComplaint(line: string): boolean {
   return /\b(?:error|fatal|can't|cannot|unsupported|incompatible)\b/i.test(line) && !/\bwarn/i.test(line);
 }
 
-function eventOf({ node, boot }: NodeDeath, history: History): HistoryEvent | undefined {
+function findDeathEvent({ node, boot }: NodeDeath, history: History): HistoryEvent | undefined {
   return history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
 }
 

@@ -23,7 +23,7 @@ import {
 } from '../../core/index.ts';
 import { formatSeconds } from '../../report/index.ts';
 import { runFiles } from '../../store/index.ts';
-import { linesOf } from './assertion-check.ts';
+import { streamLogLines } from './assertion-check.ts';
 
 const MENTIONS_MAX = 3;
 /** Different messages that are kept of one run, of those that match a pattern and of the others. */
@@ -71,10 +71,10 @@ export class LogCheck {
   /** Reads the logs in a run's folder, after the nodes have ended. A log that cannot be read is left to `AssertionCheck` to report. */
   read(dir: string, nodes: readonly NodeId[], timeOf: (node: NodeId, line: number) => Ms | undefined): void {
     for (const node of nodes) {
-      const file = join(dir, logOf(node));
+      const file = join(dir, relativeLogPath(node));
       let number = 0;
       try {
-        for (const { line } of existsSync(file) ? linesOf(file) : []) {
+        for (const { line } of existsSync(file) ? streamLogLines(file) : []) {
           number += 1;
           this.#scan(node, line, number, (at) => timeOf(node, at));
         }
@@ -95,7 +95,7 @@ export class LogCheck {
     const mentions: string[] = [];
     for (const message of [...this.#matched.values()].filter(isNew)) {
       const excuse = excuseOf(message, run);
-      if (excuse === undefined) findings.push(findingOf(message, run));
+      if (excuse === undefined) findings.push(logPatternFinding(message, run));
       else mentions.push(`${mention(message)}, which is no violation ${excuse}`);
     }
     // Services are stopped all at once, so each loses what it needs.
@@ -160,10 +160,10 @@ function excuseOf({ node, text, atMs = Number.POSITIVE_INFINITY }: Message, { fa
 /** A fault may act this long before its beginning is recorded. */
 const FAULT_PROOF_MS: Ms = 250;
 
-function findingOf(message: Message, { dir, history }: LoggedRun): Finding {
+function logPatternFinding(message: Message, { dir, history }: LoggedRun): Finding {
   const { node, text, pattern, atMs } = message;
   const why = brief(text, QUOTED_CHARS_MAX);
-  const logFile = dir === undefined ? undefined : join(dir, logOf(node));
+  const logFile = dir === undefined ? undefined : join(dir, relativeLogPath(node));
   const what = `logged${atMs === undefined ? '' : ` at ${formatSeconds(atMs)}`}`;
   const event = atMs === undefined ? undefined : history.findLast(({ time }) => time / 1e6 <= atMs)?.index;
   return {
@@ -176,9 +176,9 @@ function findingOf(message: Message, { dir, history }: LoggedRun): Finding {
 
 function mention({ node, text, atMs, line, count }: Message): string {
   const when = `${count === 1 ? '' : ` ${count} times`}${atMs === undefined ? '' : `${count === 1 ? '' : ', first'} at ${formatSeconds(atMs)}`}`;
-  return `${node} logged "${brief(text, QUOTED_CHARS_MAX)}"${when} (${logOf(node)}${line === undefined ? '' : `:${line}`})`;
+  return `${node} logged "${brief(text, QUOTED_CHARS_MAX)}"${when} (${relativeLogPath(node)}${line === undefined ? '' : `:${line}`})`;
 }
 
-function logOf(node: NodeId): string {
+function relativeLogPath(node: NodeId): string {
   return join(runFiles.logs, `${node}.log`);
 }

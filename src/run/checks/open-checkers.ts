@@ -14,7 +14,7 @@ import {
   type TraceItem,
 } from '../../core/index.ts';
 import { frozen, isJson, isThenable, shown } from '../../system/index.ts';
-import { traceContainsOf } from '../plan/systems.ts';
+import { recordedTraceKinds } from '../plan/systems.ts';
 
 /**
  * The checkers of one run. They receive each event as it happens (or as a folder is read back) and return their results at the end. The
@@ -44,7 +44,7 @@ interface CheckerOptions {
 }
 
 export function openCheckers({ plan, model, traced, checkers, recorded, found }: CheckerOptions): RunCheckers {
-  const traceContains = traceContainsOf(plan);
+  const traceContains = recordedTraceKinds(plan);
   const context = { plan, model, traced, traceContains, ...defined({ recorded }) };
   const opened = checkers.map((checker) => new OpenChecker(checker, context, found));
   // All checkers get the same event objects. A checker of a user's module that changed one would change it for the next checker, so they
@@ -153,7 +153,7 @@ class OpenChecker {
 
   #fail(part: string, error: unknown): void {
     this.#session = undefined;
-    this.#failure = `the checker failed in ${part}: ${reasonOf(error)}`;
+    this.#failure = `the checker failed in ${part}: ${describeCheckerError(error)}`;
   }
 }
 
@@ -165,7 +165,7 @@ function synchronous<T>(answer: T): T {
 }
 
 /** One line: the error, and where it was thrown. The message of a `FaultlineError` is written for people and is enough. */
-function reasonOf(error: unknown): string {
+function describeCheckerError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error instanceof FaultlineError) return error.message;
   const place = error.stack?.split('\n').find((line) => /^ +at /.test(line));

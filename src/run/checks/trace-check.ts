@@ -82,7 +82,7 @@ export class TraceCheck {
       node.fileOf(event)?.take(event);
     }
     if (this.#isSimulated) return;
-    const number = numberOf(event);
+    const number = eventOrdinal(event);
     const message = node.messages.get(number);
     node.read = number;
     if (message !== undefined) {
@@ -99,7 +99,7 @@ export class TraceCheck {
     if (sentAs === undefined) return;
     const node = this.#of(link.from);
     const message = { ...frame, link, sentAs };
-    const number = numberOf(sentAs);
+    const number = eventOrdinal(sentAs);
     if (sentAs.seq > 0 && number > node.read) {
       node.messages.set(number, message);
       evictOldest(node.messages, WAITING_MAX);
@@ -227,7 +227,7 @@ function isReset(record: Json | undefined): boolean {
 }
 
 /** Numbers the events of a node across its boots, in order. */
-function numberOf({ boot, seq }: { readonly boot: number; readonly seq: number }): number {
+function eventOrdinal({ boot, seq }: { readonly boot: number; readonly seq: number }): number {
   return boot * 2 ** 32 + seq;
 }
 
@@ -259,18 +259,18 @@ const about = {
 
 function falseSend({ link, type, fields, sentAs }: Message, event: TraceEvent | undefined): Finding {
   const { from, to } = link;
-  const said = event === undefined ? 'has no event about it' : `says instead: ${JSON.stringify(contentOf(event))}`;
+  const said = event === undefined ? 'has no event about it' : `says instead: ${JSON.stringify(stripEventEnvelope(event))}`;
   return {
     rule: 'false-send',
     title: `the trace of ${from} is false about a message to ${to}`,
     message: `${from} sent ${to} the message ${type} ${JSON.stringify(fields)}, as the proxy between them saw, but the trace of ${from} ${said}.`,
     about,
     ...(event === undefined ? {} : { trace: [{ node: from, boot: event.boot, seq: event.seq, at: event.at }] }),
-    evidence: { node: from, to, seen: { type, fields }, sentAs, traced: event === undefined ? null : contentOf(event) },
+    evidence: { node: from, to, seen: { type, fields }, sentAs, traced: event === undefined ? null : stripEventEnvelope(event) },
   };
 }
 
-function contentOf({ node: _, boot: __, seq: ___, at: ____, ...content }: TraceEvent): JsonObject {
+function stripEventEnvelope({ node: _, boot: __, seq: ___, at: ____, ...content }: TraceEvent): JsonObject {
   return content as JsonObject;
 }
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type AttemptResult, type Operation, operationErrors } from '../../core/index.ts';
-import { expectReady, InvalidLine, LineSplitter, parseAnswer, resultOf } from './answer-lines.ts';
+import { expectReady, InvalidLine, LineSplitter, parseAnswer, parseAttemptResult } from './answer-lines.ts';
 
 const read: Operation = { f: 'read', key: 'k', value: null, readOnly: true };
 const write: Operation = { f: 'write', key: 'k', value: 1, readOnly: false };
@@ -9,7 +9,7 @@ const dequeue: Operation = { f: 'dequeue', key: 'k', value: null, readOnly: fals
 const LAST_ID = 7;
 
 function resultIn(line: string, operation: Operation): AttemptResult {
-  return resultOf(parseAnswer(line, LAST_ID).fields, operation, operationErrors);
+  return parseAttemptResult(parseAnswer(line, LAST_ID).fields, operation, operationErrors);
 }
 
 function cutAt(bytes: Buffer, positions: readonly number[]): Buffer[] {

@@ -61,7 +61,7 @@ export function parseAnswer(line: string, lastId: number): AnswerLine {
  * The result of an attempt of this operation. `errors` has the codes that the system may return. Unknown fields are ignored, and an empty
  * `error`, `hint` or `node` counts as absent, because typed languages write every field of a structure.
  */
-export function resultOf(fields: JsonObject, operation: Operation, errors: Readonly<Record<string, unknown>>): AttemptResult {
+export function parseAttemptResult(fields: JsonObject, operation: Operation, errors: Readonly<Record<string, unknown>>): AttemptResult {
   const error = textIn(fields, 'error');
   const node = textIn(fields, 'node');
   switch (fields['type']) {

@@ -23,7 +23,7 @@ import {
 } from '../../core/index.ts';
 import type { NodeEnvironment, Secrets } from '../../secrets/index.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
-import { expectReady, InvalidLine, LineSplitter, parseAnswer, resultOf } from './answer-lines.ts';
+import { expectReady, InvalidLine, LineSplitter, parseAnswer, parseAttemptResult } from './answer-lines.ts';
 
 /** The name of its log. */
 const NAME = 'client-program';
@@ -86,7 +86,7 @@ export class ClientProgram {
     if (this.#state === 'over') return;
     if (this.#command !== undefined) {
       if (!isDeepStrictEqual(command, this.#command))
-        this.#fail(`is the only one that a run can have, but a client needs \`${lineOf(command)}\``);
+        this.#fail(`is the only one that a run can have, but a client needs \`${joinCommandLine(command)}\``);
       return;
     }
     this.#command = command;
@@ -142,7 +142,7 @@ export class ClientProgram {
     secrets.learn(command.env ?? {});
     return startLineProcess({
       name: NAME,
-      command: { ...command, cwd: folderOf(plan), env: { ...command.env, ...environment, [RUN_VARIABLE]: ofRun } },
+      command: { ...command, cwd: clientWorkingFolder(plan), env: { ...command.env, ...environment, [RUN_VARIABLE]: ofRun } },
       runId,
       runFolder,
       filter: (line) => secrets.maskLine(line),
@@ -190,7 +190,7 @@ export class ClientProgram {
     const request = this.#requests.get(id);
     // The attempt has timed out, and the history says so already.
     if (request === undefined) return;
-    const result = resultOf(fields, request.operation, this.#errors);
+    const result = parseAttemptResult(fields, request.operation, this.#errors);
     this.#requests.delete(id);
     request.done(result);
   }
@@ -211,7 +211,7 @@ export class ClientProgram {
   #fail(what: string, ...details: readonly string[]): void {
     if (this.#state === 'over' || this.#command === undefined) return;
     this.#end();
-    const message = [`\`${lineOf(this.#command)}\` ${what}.`, ...details, ...this.lastOutput()].join('\n');
+    const message = [`\`${joinCommandLine(this.#command)}\` ${what}.`, ...details, ...this.lastOutput()].join('\n');
     this.#failure = new FaultlineError('client-program-failed', this.#options.secrets.mask(message));
     this.#options.failed(this.#failure);
   }
@@ -223,10 +223,10 @@ export class ClientProgram {
   }
 }
 
-function folderOf({ system: { from } }: Plan): string {
+function clientWorkingFolder({ system: { from } }: Plan): string {
   return from === undefined ? process.cwd() : dirname(resolve(from));
 }
 
-function lineOf({ file, args }: ProgramCommand): string {
+function joinCommandLine({ file, args }: ProgramCommand): string {
   return [file, ...args].join(' ');
 }

@@ -35,7 +35,7 @@ import { type LoadSource, openLoad, probeWrite } from './load-source.ts';
 import { ownKeysWrapper } from './own-keys.ts';
 import type { ReadBack } from './read-back.ts';
 import type { Recorder } from './recorder.ts';
-import { type ClientRole, givesUpAfter, roleOf } from './roles.ts';
+import { assignClientRole, type ClientRole, givesUpAfter } from './roles.ts';
 import { type ClientRules, clientRulesOf, openClient } from './service-clients.ts';
 import { SharedKeys } from './shared-keys.ts';
 
@@ -102,7 +102,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       workload: ofRun,
       workloadPlan: plan.workload,
       load: plan.load,
-      role: roleOf(thread, nodes.length, plan.load),
+      role: assignClientRole(thread, nodes.length, plan.load),
       keyPool,
       sharedKeys,
       loadGate,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type FaultStep, isReadBack, type Plan, pairOperations } from '../../core/index.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
-import { scriptOf } from '../record/write-report.ts';
+import { extractClientScript } from '../record/write-report.ts';
 import { clientEventsIn, runPlan, simulatedPlan } from '../test-simulated.ts';
 
 function run(workload: string, checker = 'linearizability', faults: FaultStep[] = [], mix = {}) {
@@ -63,7 +63,7 @@ describe('a read-back', () => {
     const { plan, history } = run('counter');
     const without = runPlan({ ...plan, load: { ...plan.load, readBacksAtMs: [] } }).history;
     const [drawn, expected] = [history.filter((event) => !isReadBack(event)), without].map((events) =>
-      scriptOf(events, plan).flatMap(({ client, f, key, value }) => (client === 0 ? { f, key, value } : [])),
+      extractClientScript(events, plan).flatMap(({ client, f, key, value }) => (client === 0 ? { f, key, value } : [])),
     );
     expect(drawn?.slice(0, 200)).toEqual(expected?.slice(0, 200));
   });

@@ -28,7 +28,7 @@ export function clientCountFor(nodeCount: number): number {
 }
 
 /** Undefined for an ordinary client. */
-export function roleOf(thread: number, nodeCount: number, { roles }: LoadPlan): ClientRole | undefined {
+export function assignClientRole(thread: number, nodeCount: number, { roles }: LoadPlan): ClientRole | undefined {
   const name = rolesAtNode[Math.floor(thread / nodeCount) % rolesAtNode.length];
   if (roles === undefined || name === undefined) return undefined;
   if (name === 'reader') return { name, retryMs: roles.readRetryMs };

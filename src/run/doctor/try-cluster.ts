@@ -1,7 +1,7 @@
 /** Tries whether the nodes start, use their links, agree, and read the clocks that Faultline sets. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { clocksOf } from '../../cluster/index.ts';
+import { clocksOrFailing } from '../../cluster/index.ts';
 import type { LocalCluster } from '../../cluster/local/index.ts';
 import {
   type Attachment,
@@ -26,7 +26,7 @@ const OTHER_LINKS_MS: Ms = 1000;
 
 export async function tryWithoutFaults(trial: Trial, cluster: LocalCluster): Promise<Written | undefined> {
   // A rule that changes nothing noticeable counts what passes over each link.
-  for (const link of trial.pairs) trial.cluster.links.apply(nameOf(link), 0, [{ link, rule: { kind: 'delay', latencyMs: 0.001 } }]);
+  for (const link of trial.pairs) trial.cluster.links.apply(formatLinkName(link), 0, [{ link, rule: { kind: 'delay', latencyMs: 0.001 } }]);
   await start(trial);
   await startClientProgram(trial);
   // As in a run, clients wait for the first leader, and begin even if there is none in time.
@@ -100,7 +100,7 @@ async function useOtherNodes(trial: Trial, written: Written | undefined): Promis
 }
 
 function isUsed(trial: Trial, link: Link): boolean {
-  return trial.cluster.links.effect(nameOf(link)).seen > 0;
+  return trial.cluster.links.effect(formatLinkName(link)).seen > 0;
 }
 
 /** Whether a partition stops any packet. Only the kernel sees what passes no proxy. */
@@ -141,7 +141,7 @@ async function findPeers(trial: Trial, cluster: LocalCluster): Promise<void> {
       : 'Nothing passes between the services. Give each the address of what it needs, like `{db.url}`, in its `env` or `command`.';
     return trial.report({ what, works: false, advice });
   }
-  const unused = silent.map(nameOf).join(', ');
+  const unused = silent.map(formatLinkName).join(', ');
   trial.report({
     what,
     works: true,
@@ -192,7 +192,7 @@ export async function changeClock(trial: Trial, written: Written | undefined): P
   const [node = ''] = trial.nodes;
   let isDecided = false;
   const changing = trial
-    .call((done) => clocksOf(trial.cluster).skew(node, { offsetMs: 0, driftPpm: 0 }, done))
+    .call((done) => clocksOrFailing(trial.cluster).skew(node, { offsetMs: 0, driftPpm: 0 }, done))
     .finally(() => {
       isDecided = true;
     });
@@ -210,6 +210,6 @@ export async function changeClock(trial: Trial, written: Written | undefined): P
   trial.report({ what, works: true, ...(failed === undefined ? {} : { advice: failed.message }) });
 }
 
-function nameOf({ from, to }: Link): string {
+function formatLinkName({ from, to }: Link): string {
   return `${from} to ${to}`;
 }

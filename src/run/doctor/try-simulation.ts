@@ -34,7 +34,7 @@ export async function trySimulation(entry: SuiteEntry, systems: Systems, realWor
   if (!(stopped instanceof Error) && stopped.code === 'cannot-simulate') return stopped.reason;
   const simulated = await simulate(calm);
   if (simulated instanceof Error) return simulated.message;
-  return differenceOf(simulated, await runOnProcesses(calm, systems, realWorld));
+  return describeWorldDifference(simulated, await runOnProcesses(calm, systems, realWorld));
 }
 
 async function runOnProcesses(entry: SuiteEntry, systems: Systems, world: WorldName): Promise<RunVerdict> {
@@ -47,7 +47,7 @@ async function runOnProcesses(entry: SuiteEntry, systems: Systems, world: WorldN
 }
 
 /** A real run that decided nothing, as on a busy machine, says nothing about the simulation. */
-function differenceOf(simulated: RunVerdict, real: RunVerdict): string | undefined {
+function describeWorldDifference(simulated: RunVerdict, real: RunVerdict): string | undefined {
   if (simulated.outcome === real.outcome || (real.outcome !== 'pass' && real.outcome !== 'violation')) return undefined;
   const describe = (verdict: RunVerdict): string =>
     verdict.outcome === 'pass'

@@ -7,7 +7,7 @@ import type { Activity } from './activity.ts';
 const BUSY_GAP_MAX_MS: Ms = 2000;
 const ROUND_TRIPS_MAX = 100;
 
-export { nameOf } from '../../nemesis/index.ts';
+export { serviceLabel } from '../../nemesis/index.ts';
 
 export function lastingServicesOf({ system }: Pick<Plan, 'system'>): readonly ServicePlan[] {
   return servicesOf(system).filter(({ runs }) => runs !== 'job');

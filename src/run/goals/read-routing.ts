@@ -53,8 +53,8 @@ export class ReadRouting {
   servedRead(node: NodeId, read: Read): void {
     if (!this.#isObserving) return;
     this.#served.add(node);
-    if (!this.#haveFaultsBegun) this.#referredAtFirst.get(node)?.delete(idOf(read));
-    const servers = getOrInsert(this.#servers, idOf(read), () => ({
+    if (!this.#haveFaultsBegun) this.#referredAtFirst.get(node)?.delete(readRequestKey(read));
+    const servers = getOrInsert(this.#servers, readRequestKey(read), () => ({
       nodes: new Set<NodeId>(),
       last: node,
       changeCount: 0,
@@ -72,8 +72,8 @@ export class ReadRouting {
       this.#isObserving = false;
       return;
     }
-    getOrInsert(this.#referredAtFirst, node, () => new Set()).add(idOf(read));
-    const servers = this.#servers.get(idOf(read));
+    getOrInsert(this.#referredAtFirst, node, () => new Set()).add(readRequestKey(read));
+    const servers = this.#servers.get(readRequestKey(read));
     if (servers === undefined) return;
     servers.last = undefined;
     servers.changeCount = 0;
@@ -84,7 +84,7 @@ export class ReadRouting {
     const all = [node, ...answerers];
     // An answerer that did not serve this read before may have taken the node's place.
     if (all.some((each) => (this.#referredAtFirst.get(each)?.size ?? 0) > 0)) return false;
-    const servers = this.#servers.get(idOf(read));
+    const servers = this.#servers.get(readRequestKey(read));
     if (servers?.isShared === true && all.every((each) => servers.nodes.has(each))) return true;
     // The load may never have made this read. Then the node stands out only if all others serve every read.
     const isOnlyReferrer = all.length === nodeCount && !answerers.some((each) => this.#referrers.has(each));
@@ -93,6 +93,6 @@ export class ReadRouting {
 }
 
 /** A transaction has its keys in its value. */
-function idOf({ f, key, value }: Read): string {
+function readRequestKey({ f, key, value }: Read): string {
   return `${f} ${key ?? JSON.stringify(value)}`;
 }

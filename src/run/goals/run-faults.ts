@@ -181,7 +181,7 @@ export class RunFaults {
       decided: () => decisions.toPlan(),
       reports: () => this.#final?.faults ?? nemesis.reports(),
       hasViolation: isDecided,
-      majorityOutcome: () => outcomeOf(this.#final?.majority),
+      majorityOutcome: () => classifyCoreResult(this.#final?.majority),
     };
   }
 
@@ -235,7 +235,7 @@ function returnGoal({ node, reason }: MissingVoter): Goal {
   return goal(text, false);
 }
 
-function outcomeOf(majority: MajorityResult | undefined): ReturnType<RunView['majorityOutcome']> {
+function classifyCoreResult(majority: MajorityResult | undefined): ReturnType<RunView['majorityOutcome']> {
   if (majority === undefined) return undefined;
   if (majority.state === 'unavailable') return 'unavailable';
   return majority.state === 'served' || majority.state === 'slow' ? 'served' : 'failed';

@@ -23,7 +23,7 @@ import type { ClientThread } from '../clients/client-thread.ts';
 import type { Activity } from '../goals/activity.ts';
 import { isUnanswered } from '../goals/application-goals.ts';
 import { goal } from '../goals/goal.ts';
-import { lastingServicesOf, nameOf } from '../goals/places.ts';
+import { lastingServicesOf, serviceLabel } from '../goals/places.ts';
 
 const RETRY_MS: Ms = 200;
 /** A write that the node turns down for a reason of its own is drawn anew this many times. Any other is tried at least as often. */
@@ -274,9 +274,9 @@ export function writeGoals(probed: readonly Probed[], plan: Plan): Goal[] {
     const left = own.find(({ f, state }) => state === 'failed' || (isApplication ? !isTaken(f) : !kinds.some(isTaken)));
     const text = {
       id: `writes-after-faults/${service.name || 'cluster'}`,
-      what: `${nameOf(service)} takes writes again after the faults`,
+      what: `${serviceLabel(service)} takes writes again after the faults`,
       test: 'writes after the faults',
-      place: nameOf(service),
+      place: serviceLabel(service),
       lack: left === undefined ? '' : `after the faults, ${describe(left, plan)}`,
       required: !isApplication,
       ...(!isApplication && !own.every(({ isUsual }) => isUsual) && { isPerRun: true as const }),

@@ -9,7 +9,6 @@ import {
   declaredTimingOf,
   defined,
   descriptionMistake,
-  epochNameOf,
   FaultlineError,
   type FaultReport,
   type Finding,
@@ -18,6 +17,7 @@ import {
   type Json,
   type JsonObject,
   type LoadEnd,
+  leadingEpochName,
   type Ms,
   type NodeId,
   type PhaseName,
@@ -186,7 +186,7 @@ class Phases implements RunPhases {
       startOptions: (node) => this.#startOptions(node),
       record: (f, value) => recorder.nemesis(f, value),
       failed: (error) => this.#finish(error),
-      ...defined({ failoverMaxMs, epochName: epochNameOf(system), faults: system.catalog.faults }),
+      ...defined({ failoverMaxMs, epochName: leadingEpochName(system), faults: system.catalog.faults }),
       whoServes,
     });
     const activity = this.#watchActivity();

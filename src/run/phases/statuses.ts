@@ -171,7 +171,7 @@ export function describeValues(bodies: ReadonlyMap<NodeId, Json>): string | unde
   for (const [node, body] of bodies)
     for (const [field, value] of leavesOf(body, '')) byField.set(field, (byField.get(field) ?? new Map()).set(node, value));
   const differing = [...byField]
-    .map(([field, values]) => ({ field, groups: groupsOf([...bodies.keys()], values), rank: rankOf(values) }))
+    .map(([field, values]) => ({ field, groups: describeValueGroups([...bodies.keys()], values), rank: rankDisagreement(values) }))
     .filter(({ groups }) => groups.length > 1)
     .sort((a, b) => a.rank - b.rank);
   const shown = differing
@@ -181,8 +181,8 @@ export function describeValues(bodies: ReadonlyMap<NodeId, Json>): string | unde
 }
 
 /** A node without data lacks many fields. Those must not displace a field in which the others disagree. */
-function rankOf(values: ReadonlyMap<NodeId, Json>): number {
-  const valueCount = groupsOf([...values.keys()], values).length;
+function rankDisagreement(values: ReadonlyMap<NodeId, Json>): number {
+  const valueCount = describeValueGroups([...values.keys()], values).length;
   return valueCount === 1 ? RANK_IF_ONLY_ABSENT : valueCount;
 }
 
@@ -192,7 +192,7 @@ function leavesOf(value: Json, path: string): [path: string, value: Json][] {
 }
 
 /** Each value with its nodes: `7 on n1 and n2`. */
-function groupsOf(nodes: readonly NodeId[], values: ReadonlyMap<NodeId, Json>): string[] {
+function describeValueGroups(nodes: readonly NodeId[], values: ReadonlyMap<NodeId, Json>): string[] {
   const textOf = (node: NodeId): string => JSON.stringify(values.get(node)) ?? 'absent';
   return [...new Set(nodes.map(textOf))].map(
     (text) => `${brief(text, VALUE_CHARS_MAX)} on ${nodes.filter((node) => textOf(node) === text).join(' and ')}`,

@@ -9,15 +9,16 @@ import {
   defaultWorkloadOf,
   defined,
   didYouMean,
-  epochNameOf,
   faultKinds,
   findSystem,
   fixedNodesOf,
+  fullyTracedKinds,
   isTraced,
   type JsonObject,
   keySharing,
   type LimitsPlan,
   type LoadPlan,
+  leadingEpochName,
   liesIn,
   limitKeys,
   loadKeys,
@@ -38,7 +39,6 @@ import {
   type Systems,
   servicesWithClients,
   targetsOf,
-  traceContainsOf,
   turnsIn,
   type Workload,
   type WorkloadPlan,
@@ -53,7 +53,7 @@ import { buildId } from '../build-id.ts';
 import { changesAllKeys } from '../clients/own-keys.ts';
 import { blindCheckersOf, requireAttachable } from './attached-system.ts';
 import { withDefaultMajorityPhase, withMajorityPhase } from './draw-majority.ts';
-import { faultsOf } from './faults.ts';
+import { planFaults } from './faults.ts';
 import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
 import { scenarioNamed } from './scenario-names.ts';
@@ -89,7 +89,7 @@ export type SystemRef = Pick<SystemPlan, 'name' | 'from'>;
 
 /** Turns one entry of a suite and a seed into a plan for real processes. The schedule of random faults is drawn here, once. */
 export function expandEntry(entry: SuiteEntry, seed: number, systems: Systems = builtInSystems, world: WorldName = 'local'): Expansion {
-  return resolvePlan(planOf(entry, seed, systems, world), systems);
+  return resolvePlan(buildPlan(entry, seed, systems, world), systems);
 }
 
 /** The faults that are possible with this system, with these settings, in this world. */
@@ -118,8 +118,8 @@ export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: Wor
  * Turns an entry into a plan for real processes, with the defaults of its system and workload. `world`: where its random faults must be
  * possible.
  */
-export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world: WorldName = 'local'): Plan {
-  const { system, workload } = subjectsOf(entry, systems);
+export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, world: WorldName = 'local'): Plan {
+  const { system, workload } = resolveSystemAndWorkload(entry, systems);
   const stopMs = system.services.some(({ nodes }) => nodes.image !== undefined) ? CONTAINER_STOP_MS : undefined;
   const phases = {
     ...defaultPhases,
@@ -150,7 +150,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       ...entry.system,
       ...(entry.system.from === undefined
         ? {}
-        : defined({ traced: isTraced(system), traceContains: traceContainsOf(system), epochName: epochNameOf(system) })),
+        : defined({ traced: isTraced(system), traceContains: fullyTracedKinds(system), epochName: leadingEpochName(system) })),
       ...(entry.system.from === undefined || lies.length === 0 ? {} : { lies }),
       ...defined({ roles: roles.length === 0 ? undefined : roles, nodes: fixedNodesOf(system), services }),
       config,
@@ -165,7 +165,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,
-    ...faultsOf(pacedByTiming(entry, system, config, phases.safetyMs), {
+    ...planFaults(pacedByTiming(entry, system, config, phases.safetyMs), {
       seed,
       system,
       config,
@@ -202,7 +202,10 @@ function promisesToClients(system: ResolvedSystem): ServicePromises {
 }
 
 /** The system and the workload that an entry names. */
-export function subjectsOf(entry: SuiteEntry, systems: Systems): { readonly system: ResolvedSystem; readonly workload: Workload } {
+export function resolveSystemAndWorkload(
+  entry: SuiteEntry,
+  systems: Systems,
+): { readonly system: ResolvedSystem; readonly workload: Workload } {
   const system = systemOf(systems, entry.system);
   return { system, workload: workloadNamed(entry.workload.name, system) };
 }
@@ -396,11 +399,11 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
       ...own,
       ...ref,
       nodes,
-      config: { ...own.config, ...binaryOf(overrides, ref, systems), ...isolationOf(overrides, ref, systems) },
+      config: { ...own.config, ...binaryOf(overrides, ref, systems), ...isolationOverride(overrides, ref, systems) },
       args: [...own.args, ...overrides.nodeArgs],
       variants: { ...own.variants, ...variantsOf(overrides.bugs, ref, nodes, systems) },
     },
-    workload: workloadOf(entry, overrides, systems),
+    workload: chooseWorkload(entry, overrides, systems),
     load: {
       ...entry.load,
       ...defined({ concurrency, ratePerSecond }),
@@ -419,7 +422,7 @@ function binaryOf({ binary }: Overrides, ref: SystemRef, systems: Systems): Json
   throw badInput('no-binary-setting', `--binary: expected a system with the setting \`binary\`, got "${ref.name}". ${advice}`);
 }
 
-function isolationOf({ isolation }: Overrides, ref: SystemRef, systems: Systems): JsonObject {
+function isolationOverride({ isolation }: Overrides, ref: SystemRef, systems: Systems): JsonObject {
   if (isolation === undefined) return {};
   if (Object.hasOwn(systemOf(systems, ref).config, 'isolation')) return { isolation };
   const advice = 'To check its transactions against another level, use --consistency';
@@ -427,7 +430,7 @@ function isolationOf({ isolation }: Overrides, ref: SystemRef, systems: Systems)
 }
 
 /** If the command line chooses another system than the entry has, the default workload of that system replaces the entry's. */
-function workloadOf(entry: SuiteEntry, { workload, system }: Overrides, systems: Systems): SuiteEntry['workload'] {
+function chooseWorkload(entry: SuiteEntry, { workload, system }: Overrides, systems: Systems): SuiteEntry['workload'] {
   const isOther = system !== undefined && (system.name !== entry.system.name || system.from !== entry.system.from);
   const chosen = isOther ? findSystem(systems, system) : undefined;
   const name = workload ?? (chosen === undefined ? undefined : defaultWorkloadOf(chosen));

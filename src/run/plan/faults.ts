@@ -31,7 +31,7 @@ interface FaultsRequest {
 }
 
 /** All faults of a system with services are added during its run, because they depend on the links that it uses. */
-export function faultsOf(
+export function planFaults(
   { nemesis, open, load, hasOldBaseline, system: { nodes, args } }: SuiteEntry,
   request: FaultsRequest,
 ): Pick<Plan, 'faults' | 'faultsDrawn' | 'aims'> {

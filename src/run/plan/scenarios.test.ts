@@ -3,7 +3,7 @@ import { redis } from '../../../nodes/adapters/redis/system.ts';
 import { majority } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
-import { planOf } from './expand.ts';
+import { buildPlan } from './expand.ts';
 
 const random = { kind: 'random', randomFaults: ['partition-isolate', 'kill'], intervalMs: 2000, durationMs: 1000 } as const;
 
@@ -19,7 +19,7 @@ function planFor(fields: object, more: Partial<SuiteEntry> = {}) {
     repeat: 1,
     ...more,
   };
-  return planOf(entry, 1, new Map([['store', resolved({ name: 'store', checkers: [], ...fields })]]), 'simulated');
+  return buildPlan(entry, 1, new Map([['store', resolved({ name: 'store', checkers: [], ...fields })]]), 'simulated');
 }
 
 it.each([

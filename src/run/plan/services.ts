@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   badInput,
+  composeVariableNames,
   type Ms,
   type PhasesPlan,
   phaseKeys,
@@ -9,7 +10,6 @@ import {
   type ResolvedSystem,
   type ServicePlan,
   type SystemPlan,
-  variablesOf,
 } from '../../core/index.ts';
 import { parseDuration, type SuiteEntry } from '../../suite/index.ts';
 
@@ -36,7 +36,7 @@ export function plannedServices({ services }: ResolvedSystem): ServicePlan[] | u
 /** Throws bad input unless the system has the services of the plan, in any order. */
 export function requireSameServices({ from, services: planned = [] }: SystemPlan, system: ResolvedSystem): void {
   const present = plannedServices(system) ?? [];
-  const [before, now] = [planned, present].map((services) => variablesOf(services).join(', ') || 'none');
+  const [before, now] = [planned, present].map((services) => composeVariableNames(services).join(', ') || 'none');
   if (before !== now)
     throw badInput(
       'services-changed',

@@ -101,7 +101,7 @@ export function tracedOf({ system, world }: Plan): boolean | undefined {
 }
 
 /** What the system of a recorded run declares about its trace. */
-export function traceContainsOf({ system }: Plan): readonly string[] {
+export function recordedTraceKinds({ system }: Plan): readonly string[] {
   return (system.from === undefined ? observationOfBuiltIn(system.name)?.traceContains : system.traceContains) ?? [];
 }
 
@@ -117,7 +117,7 @@ export function requireDeclarations(
 }
 
 /** The name that the system of a recorded run uses for its epochs. */
-export function epochNameOf({ system }: Plan): string {
+export function recordedEpochName({ system }: Plan): string {
   return (system.from === undefined ? observationOfBuiltIn(system.name)?.epochName : system.epochName) ?? 'epoch';
 }
 
@@ -260,7 +260,7 @@ function takenNames(system: ResolvedSystem): string[] {
     ...Object.keys(system.catalog.faults ?? {}).flatMap((name) =>
       isReservedKind(name) || (randomFaults.has(name) && !replaceableFaults.includes(name)) ? [`fault "${name}"`] : [],
     ),
-    ...checkersOf(system).flatMap((checker) => {
+    ...customCheckers(system).flatMap((checker) => {
       const other = checkersFor().get(checker.name) ?? builtInChecks.find(({ name }) => name === checker.name);
       return other === undefined || other === checker || replaceableCheckers.includes(checker.name) ? [] : [`checker "${checker.name}"`];
     }),
@@ -334,14 +334,14 @@ export function workloadsFor(system?: SystemPlugins): ReadonlyMap<string, Worklo
 }
 
 export function checkersFor(system: SystemPlugins = noPlugins): ReadonlyMap<string, Checker> {
-  const ofSystem = checkersOf(system);
+  const ofSystem = customCheckers(system);
   return ofSystem.length === 0
     ? builtInCheckers
     : new Map([...builtInCheckers, ...ofSystem.map((checker) => [checker.name, checker] as const)]);
 }
 
 /** The checkers that a system defines, for itself and for its workloads. */
-export function checkersOf({ catalog: { checkers, workloads = [] } }: SystemPlugins): Checker[] {
+export function customCheckers({ catalog: { checkers, workloads = [] } }: SystemPlugins): Checker[] {
   return [checkers, ...workloads.map((workload) => workload.checkers)].flat().filter((checker) => typeof checker !== 'string');
 }
 

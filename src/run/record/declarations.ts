@@ -1,6 +1,6 @@
 import { operationErrors, type Plan, publicEnvOf, type ResolvedSystem } from '../../core/index.ts';
 import type { Declarations } from '../../secrets/index.ts';
-import { checkersFor, epochNameOf } from '../plan/systems.ts';
+import { checkersFor, recordedEpochName } from '../plan/systems.ts';
 
 /** What is no secret in a run, because its plan, its checkers or its module declare it. A stored run has no `system`. */
 export function declarationsOf(plan: Plan, system?: ResolvedSystem): Declarations {
@@ -13,7 +13,7 @@ export function declarationsOf(plan: Plan, system?: ResolvedSystem): Declaration
   const ofClients = (system?.services ?? []).flatMap(({ clients }) => Object.keys(clients.errors ?? {}));
   return {
     plan,
-    words: [...ofCheckers, ...Object.keys(operationErrors), ...ofClients, epochNameOf(plan)],
+    words: [...ofCheckers, ...Object.keys(operationErrors), ...ofClients, recordedEpochName(plan)],
     publicNames: system === undefined ? [] : publicEnvOf(system),
   };
 }

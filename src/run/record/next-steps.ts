@@ -22,7 +22,7 @@ const LIMIT_OF_FAILOVERS = ' --time-limit 40s';
 export function nextStepsOf(violation: Violation): NextSteps | undefined {
   const { plan, first } = violation;
   const dir = violation.dir === undefined ? undefined : fromHere(violation.dir);
-  const variables = variablesOf(plan);
+  const variables = formatEnvFlags(plan);
   const base = violation.scenarioBase ?? (dir && `${runPlanIn(dir)}${variables}`);
   const names = plan.aims?.only === undefined ? (first?.scenarios ?? []).map(({ name }) => name) : [];
   const hasFailover = registry.some((each) => causesFailovers(each) && names.includes(each.scenario.name));
@@ -39,7 +39,7 @@ export function nextStepsOf(violation: Violation): NextSteps | undefined {
  */
 export function withSilentCommand(goals: readonly Goal[], plan: Plan, scenarioBase: string | undefined): Goal[] {
   const { from, name } = plan.system;
-  const ofSystem = `npx faultline run --system ${quote(from ?? name)}${variablesOf(plan)}`;
+  const ofSystem = `npx faultline run --system ${quote(from ?? name)}${formatEnvFlags(plan)}`;
   const base = scenarioBase?.replace(/ --world \w+/, '') ?? ofSystem;
   // A run that is checked again has the command already.
   const lacksCommand = ({ id, advice }: Goal): boolean => id === SILENT_GOAL_ID && !advice.includes('npx faultline');
@@ -56,7 +56,7 @@ export function withCurrentNextSteps<Run extends Pick<RunSummary, 'dir' | 'nextS
 }
 
 /** The `scenarioBase` of a stored run. Undefined if it had none, or one that names its folder. */
-export function scenarioBaseOf({ scenario, dir = '' }: NextSteps = {}): string | undefined {
+export function storedScenarioBase({ scenario, dir = '' }: NextSteps = {}): string | undefined {
   if (scenario === undefined || scenario.startsWith(runPlanIn(dir))) return undefined;
   return scenario.slice(0, scenario.lastIndexOf(SCENARIO_OPTION));
 }
@@ -69,7 +69,7 @@ function movedTo(dir: string, steps: NextSteps & { readonly dir: string }): Next
   });
 }
 
-function variablesOf({ system }: Plan): string {
+function formatEnvFlags({ system }: Plan): string {
   return (system.env ?? []).map((name) => ` --env ${quote(name)}`).join('');
 }
 

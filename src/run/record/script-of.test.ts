@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HistoryEvent } from '../../core/index.ts';
 import { raftSmokePlan } from '../plan/test-plan.ts';
-import { scriptOf } from './write-report.ts';
+import { extractClientScript } from './write-report.ts';
 
 const plan = { ...raftSmokePlan, load: { ...raftSmokePlan.load, concurrency: 2 } };
 const phase = (name: string, time: number): HistoryEvent => ({
@@ -44,7 +44,7 @@ describe('the script of a history', () => {
       ok(5, 3e9, 'put'),
       invoke(4, 3.5e9),
     ];
-    expect(scriptOf(history, plan)).toEqual([
+    expect(extractClientScript(history, plan)).toEqual([
       { client: 0, atMs: 0, f: 'get', key: 'k1', value: null, readOnly: true },
       { client: 1, atMs: 3.456, f: 'put', key: 'k1', value: 'v', readOnly: false },
       { client: 0, atMs: 1499.999, f: 'get', key: 'k1', value: null, readOnly: true },
@@ -53,21 +53,21 @@ describe('the script of a history', () => {
 
   it.each(['core', 'heal', 'stop'])('ends with the load phase when the next phase is %s', (next) => {
     expect(
-      scriptOf([phase('safety', 0), invoke(0, 1e6), phase(next, 2e6), ok(0, 2e6), invoke(1, 3e6), phase('safety', 4e6)], plan),
+      extractClientScript([phase('safety', 0), invoke(0, 1e6), phase(next, 2e6), ok(0, 2e6), invoke(1, 3e6), phase('safety', 4e6)], plan),
     ).toHaveLength(1);
   });
 
   it('is empty for a run without a load phase', () => {
-    expect(scriptOf([phase('set-up', 0), invoke(0, 1)], plan)).toEqual([]);
+    expect(extractClientScript([phase('set-up', 0), invoke(0, 1)], plan)).toEqual([]);
   });
 
   it('takes `readOnly` from the script of the run, if there is one', () => {
     const scripted = { ...plan, load: { ...plan.load, script: [{ client: 0, atMs: 0, f: 'peek', value: null, readOnly: true }] } };
-    expect(scriptOf([phase('safety', 0), invoke(0, 1e6, 'peek')], scripted)).toMatchObject([{ f: 'peek', readOnly: true }]);
-    expect(scriptOf([phase('safety', 0), invoke(0, 1e6, 'peek')], plan)).toMatchObject([{ f: 'peek', readOnly: false }]);
+    expect(extractClientScript([phase('safety', 0), invoke(0, 1e6, 'peek')], scripted)).toMatchObject([{ f: 'peek', readOnly: true }]);
+    expect(extractClientScript([phase('safety', 0), invoke(0, 1e6, 'peek')], plan)).toMatchObject([{ f: 'peek', readOnly: false }]);
   });
 
   it('is refused for an unknown workload', () => {
-    expect(() => scriptOf([], { ...plan, workload: { ...plan.workload, name: 'no' } })).toThrow('got "no"');
+    expect(() => extractClientScript([], { ...plan, workload: { ...plan.workload, name: 'no' } })).toThrow('got "no"');
   });
 });

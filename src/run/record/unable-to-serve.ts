@@ -71,7 +71,7 @@ export function timesUnableToServe(
   const preventService = (losses: readonly Loss[]): boolean =>
     losses.length > 0 && !canServe(services, plan.load.concurrency, damageOf(losses));
   const crashes = new Set<Loss>(knownCrashes);
-  const changes = [...faults.flatMap((fault) => lossesOf(fault, plan, system)), ...crashes]
+  const changes = [...faults.flatMap((fault) => lossesFromFault(fault, plan, system)), ...crashes]
     .filter(({ fromMs, toMs }) => fromMs < toMs)
     .flatMap((loss) => [
       { atMs: loss.fromMs, loss },
@@ -131,7 +131,7 @@ function servicesToKeep(plan: Plan, system: ResolvedSystem): Service[] {
   });
 }
 
-function lossesOf(fault: FaultReport, plan: Plan, system: ResolvedSystem): Loss[] {
+function lossesFromFault(fault: FaultReport, plan: Plan, system: ResolvedSystem): Loss[] {
   const { id, beganAtMs: fromMs, endedAtMs: toMs = Infinity, restarts = [], target } = fault;
   const step = faultStepOf(plan, id);
   if (step === undefined || fromMs === undefined) return [];

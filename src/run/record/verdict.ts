@@ -3,6 +3,7 @@ import {
   type CheckerResult,
   type CpuUse,
   citedEvent,
+  decideRunOutcome,
   defined,
   exitCodes,
   FaultlineError,
@@ -17,7 +18,6 @@ import {
   type Ms,
   type Outcome,
   openGoals,
-  outcomeOf,
   type Plan,
   type RunFigures,
   type RunSummary,
@@ -46,7 +46,7 @@ import {
 import { checkerFigures, describeStarvation, explainOutcome } from '../../report/index.ts';
 import { fullSpeed } from '../../scenarios/index.ts';
 import { excuseStarvation } from '../checks/starvation.ts';
-import { epochNameOf } from '../plan/systems.ts';
+import { recordedEpochName } from '../plan/systems.ts';
 import { type IsReadOnly, measureRun, type ServiceRecord } from './figures.ts';
 import { nextStepsOf, withSilentCommand } from './next-steps.ts';
 
@@ -97,7 +97,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const input = excuseStarvation(measured);
   const { plan, broken, loadEnd, interrupted = loadEnd?.reason, starvation } = input;
   const { counted, isExcused } = excuse({ ...input, results: markKnown(input.results, plan) });
-  const results = orderFindings(withCircumstances(counted, { ...input, epochName: epochNameOf(plan) }));
+  const results = orderFindings(withCircumstances(counted, { ...input, epochName: recordedEpochName(plan) }));
   const reason = broken === undefined ? interrupted : `${broken.message}`;
   const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
   const failedNodes = collectFailedNodes(results, notStarted);
@@ -184,11 +184,16 @@ function figuresOf(input: VerdictInput, results: VerdictInput['results']): RunFi
   const background = new Set(plan.faults.flatMap(({ id, kind }) => (kind === 'delay' && isBackgroundLatency(plan, id) ? [id] : [])));
   const figures = measureRun({ ...input, results, ratePerSecond: plan.load.ratePerSecond, atFullSpeed, background });
   const ofCheckers = checkerFigures(results);
-  return { ...figures, ...keptOf(earlierFigures), ...defined({ cpu }), ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }) };
+  return {
+    ...figures,
+    ...retainedFigures(earlierFigures),
+    ...defined({ cpu }),
+    ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }),
+  };
 }
 
 /** The figures that need more than the files of a run. */
-function keptOf(earlier: RunFigures | undefined): Partial<RunFigures> {
+function retainedFigures(earlier: RunFigures | undefined): Partial<RunFigures> {
   if (earlier?.downtime === undefined) return {};
   const { recovery, downtime, scenarios, unsentCount } = earlier;
   return { recovery, downtime, ...defined({ scenarios, unsentCount }) };
@@ -284,7 +289,7 @@ function excuse(input: VerdictInput): { readonly counted: Results; readonly isEx
   const fromMs = excusedFrom(input);
   if (!Number.isFinite(fromMs)) return { counted: results, isExcused: false };
   const isEarly = (finding: Finding): boolean => {
-    const events = eventsOf(finding);
+    const events = datingEvents(finding);
     return events.length > 0 && events.every((index) => (citedEvent(history, index)?.time ?? Number.POSITIVE_INFINITY) / 1e6 < fromMs);
   };
   if (!Object.values(results).some(({ findings }) => findings.some((each) => isEarly(each) && !isKnown(each))))
@@ -299,7 +304,7 @@ function excuse(input: VerdictInput): { readonly counted: Results; readonly isEx
 }
 
 /** The events that date a finding. A crash has its own in its evidence. */
-function eventsOf({ events = [], rule, evidence }: Finding): readonly number[] {
+function datingEvents({ events = [], rule, evidence }: Finding): readonly number[] {
   const ofDeath = rule === 'node-died' ? evidence?.['event'] : undefined;
   return typeof ofDeath === 'number' ? [ofDeath] : events;
 }
@@ -310,7 +315,7 @@ interface Ending {
 }
 
 function outcomeWith(results: Results, isExcused: boolean, { broken, interrupted }: Ending): Outcome {
-  const outcome = outcomeOf(Object.values(results));
+  const outcome = decideRunOutcome(Object.values(results));
   if (outcome === 'violation' && !isExcused) return outcome;
   if (broken !== undefined) return 'broken';
   return interrupted === undefined && outcome !== 'violation' ? outcome : 'inconclusive';

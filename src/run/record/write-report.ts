@@ -16,7 +16,7 @@ import {
   type TraceEvent,
   type TraceItem,
 } from '../../core/index.ts';
-import { anomalyKindOf, findingsInOrder, outlineOf, transactionsOf } from '../../findings/index.ts';
+import { anomalyKindOf, findingsInOrder, outlineViolation, transactionsOf } from '../../findings/index.ts';
 import {
   collectReport,
   type ExportFormat,
@@ -28,7 +28,7 @@ import {
 } from '../../report/index.ts';
 import { openRun, type RunReader } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
-import { describeBugs, epochNameOf, liesOf, observationsOf, readOnlyOperations, tracedOf, workloadNamed } from '../plan/systems.ts';
+import { describeBugs, liesOf, observationsOf, readOnlyOperations, recordedEpochName, tracedOf, workloadNamed } from '../plan/systems.ts';
 import { storedLogLines } from './log-times.ts';
 
 /** The report shows the end of each node's log, at most this much of it. */
@@ -44,7 +44,7 @@ interface ReportInput {
 
 /** Builds the page of a run from the contents of its folder. */
 export function buildReport(input: ReportInput): string {
-  return renderReport(collectReport(sourceOf(input)));
+  return renderReport(collectReport(readReportSource(input)));
 }
 
 type Steps = Readonly<ReturnType<typeof stepsOfFindings>>;
@@ -63,7 +63,7 @@ export function toldStepsOf(run: RunSummary): Record<'first' | 'harm', Steps[num
   const { dir } = run;
   if (dir === undefined || steps.length === 0) return { first: [], harm: [] };
   const results = orUndefined(() => openRun(dir, parsePlan).verdict())?.results ?? {};
-  const harm = outlineOf(results)?.harm?.finding;
+  const harm = outlineViolation(results)?.harm?.finding;
   return { first: steps[0] ?? [], harm: steps[findingsInOrder(results).findIndex(({ finding }) => finding === harm)] ?? [] };
 }
 
@@ -73,7 +73,7 @@ function readSteps(run: RunVerdict | RunSummary): Steps {
     const reader = openRun(run.dir, parsePlan);
     const verdict = 'results' in run ? run : reader.verdict();
     if (verdict === undefined || !hasSteps(verdict)) return [];
-    const source = sourceOf({ plan: reader.plan, verdict, history: reader.history(), reader });
+    const source = readReportSource({ plan: reader.plan, verdict, history: reader.history(), reader });
     return stepsOfFindings(collectReport({ ...source, isForPage: false }));
   } catch {
     // The folder of a merged run may be on another machine. The verdict is still printed, with the checker's message.
@@ -83,12 +83,12 @@ function readSteps(run: RunVerdict | RunSummary): Steps {
 
 /** Only anomalies have steps. */
 function hasSteps({ results }: RunVerdict): boolean {
-  const outline = outlineOf(results);
+  const outline = outlineViolation(results);
   const { finding = {} } = outline?.harm ?? outline?.first ?? {};
   return (anomalyKindOf(finding) ?? transactionsOf(finding)) !== undefined;
 }
 
-function sourceOf({ plan, verdict, history, reader }: ReportInput): ReportSource {
+function readReportSource({ plan, verdict, history, reader }: ReportInput): ReportSource {
   const tails = reader.logs().map(({ node, path }) => ({ node, ...lastLines(path) }));
   return {
     plan,
@@ -99,7 +99,7 @@ function sourceOf({ plan, verdict, history, reader }: ReportInput): ReportSource
     trace: reader.traceTexts(),
     lacksTraces: lacksTraces(reader),
     observations: observationsOf(reader),
-    epochName: epochNameOf(plan),
+    epochName: recordedEpochName(plan),
     lies: liesOf(plan),
     bugs: describeBugs(plan),
     logLines: storedLogLines(reader),
@@ -113,7 +113,7 @@ function lacksTraces(reader: RunReader): boolean {
   return tracedOf(reader.plan) === true && reader.traces().size === 0;
 }
 
-function* eventsOf(trace: Iterable<TraceItem>): Generator<TraceEvent> {
+function* filterTraceEvents(trace: Iterable<TraceItem>): Generator<TraceEvent> {
   for (const item of trace) if (item.kind === 'event') yield item.event;
 }
 
@@ -146,11 +146,11 @@ export function* exportRun({ dir, format, window, warn }: ExportRequest): Genera
   const events = reader.events();
   const source: ExportSource = {
     plan: reader.plan,
-    name: nameOf(reader.dir, reader.plan),
+    name: runDisplayName(reader.dir, reader.plan),
     history: () => reader.history(),
     observations: () => observationsOf(reader),
-    epochName: epochNameOf(reader.plan),
-    traces: new Map([...reader.traces()].map(([node, read]) => [node, () => eventsOf(read())])),
+    epochName: recordedEpochName(reader.plan),
+    traces: new Map([...reader.traces()].map(([node, read]) => [node, () => filterTraceEvents(read())])),
     lacksTraces: lacksTraces(reader),
     ...(events === undefined ? {} : { eventLog: () => reader.events() ?? [] }),
   };
@@ -158,7 +158,7 @@ export function* exportRun({ dir, format, window, warn }: ExportRequest): Genera
   // Each reading of the history repeats the same warnings.
   for (const warning of new Set(reader.warnings)) warn(warning);
 }
-function nameOf(dir: string, plan: Plan): string {
+function runDisplayName(dir: string, plan: Plan): string {
   return `${plan.name}/${relative(resolve(dir, '..'), dir)}`;
 }
 
@@ -168,7 +168,7 @@ function nameOf(dir: string, plan: Plan): string {
  * from it. Final reads and the probes of the majority phase are not included, because these phases perform them again. Throws `badInput`
  * for a plan whose workload is not known.
  */
-export function scriptOf(history: readonly HistoryEvent[], plan: Plan, system?: ResolvedSystem): ScriptedOperation[] {
+export function extractClientScript(history: readonly HistoryEvent[], plan: Plan, system?: ResolvedSystem): ScriptedOperation[] {
   const workload = workloadNamed(plan.workload.name, system);
   const isReadOnly = readOnlyOperations(plan, workload);
   const script: ScriptedOperation[] = [];

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { type Clock, type JsonObject, roundMs, type Timer, type TraceEvent } from '../../core/index.ts';
 import type { Env, Host, MessageCodec, ProtocolNode } from '../env.ts';
 import { createHost, FATAL_EXIT_CODE } from '../host.ts';
-import { type ClockRules, clocksOf } from '../logical-clocks.ts';
+import { type ClockRules, configuredClockRules } from '../logical-clocks.ts';
 import { RequestMetrics } from '../request-metrics.ts';
 import { ClientServer } from './client-server.ts';
 import { openDisk } from './disk.ts';
@@ -89,7 +89,7 @@ export function runNode<Message>(program: NodeProgram<Message>): void {
 }
 
 function openHost<Message>(
-  { options, codec, clocks = clocksOf({ clocks: options.clocks }), create }: NodeProgram<Message>,
+  { options, codec, clocks = configuredClockRules({ clocks: options.clocks }), create }: NodeProgram<Message>,
   boot: number,
   transport: Transport,
   metrics: RequestMetrics,

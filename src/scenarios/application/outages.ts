@@ -156,15 +156,15 @@ function outageGoal({ kind, services, boundMs, isIdle }: Outage, { test, event, 
   const pauses = view.effectiveFaults('pause-load');
   const proof = view.faults(kind).find(({ report }) => {
     const isAtPlace = services.some(({ nodes }) => nodes.some((node) => report.target.includes(node)));
-    if (!isAtPlace || lengthOf(report) < leastMs - TIMER_SLACK_MS) return false;
+    if (!isAtPlace || outageDurationMs(report) < leastMs - TIMER_SLACK_MS) return false;
     // An idle caller may send nothing for the partition to hold back.
     const hadEffect = report.state === 'in-force' || (isIdle && report.state === 'idle');
     return hadEffect && isIdle === pauses.some((pause) => isActiveAt(report.beganAtMs, pause.report));
   });
-  return { ...text, evidence: proof && `${proof.label}, for ${formatDuration(lengthOf(proof.report))}` };
+  return { ...text, evidence: proof && `${proof.label}, for ${formatDuration(outageDurationMs(proof.report))}` };
 }
 
-function lengthOf({ beganAtMs = 0, endedAtMs = 0 }: RecordedFault['report']): number {
+function outageDurationMs({ beganAtMs = 0, endedAtMs = 0 }: RecordedFault['report']): number {
   return endedAtMs - beganAtMs;
 }
 

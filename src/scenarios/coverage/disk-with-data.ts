@@ -4,7 +4,7 @@
  */
 import type { FullScenario, FullScenarioView, KindGoal, NodeId, RecordedFault, ScenarioGoal, ServiceView } from '../../system/index.ts';
 import { isAnyOf, labelWithLoad } from '../evidence.ts';
-import { drawKindAt, replicasOf, takeAway, unlessChosen } from '../faults.ts';
+import { drawKindAt, replicaNodes, takeAway, unlessChosen } from '../faults.ts';
 
 export const ADVICE_IF_EMPTY = 'Let the node keep its data in its data folder';
 
@@ -32,7 +32,7 @@ export const diskWithData: FullScenario<Place> = {
 
   *run({ kind, service }, { view, underLoad }) {
     if (service === undefined) return;
-    const replicas = replicasOf(service, view);
+    const replicas = replicaNodes(service, view);
     const untouched = untouchedNodes(replicas, kind, view);
     for (const node of view.isAlone && untouched.length === 0 ? replicas : untouched) {
       const spec = kind === 'power-cut' ? takeAway([node], kind) : drawKindAt(service, kind, view);
@@ -46,7 +46,7 @@ export const diskWithData: FullScenario<Place> = {
 
 function goalOfService(service: ServiceView, { kind, declared, advice, isPursued }: Place, view: FullScenarioView): ScenarioGoal {
   const { name } = service;
-  const untouched = untouchedNodes(replicasOf(service, view), kind, view);
+  const untouched = untouchedNodes(replicaNodes(service, view), kind, view);
   const wasEmpty = untouched.length === 0;
   const text = {
     what: `${name} ${declared.event} while its disk holds data`,

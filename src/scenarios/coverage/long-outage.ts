@@ -16,7 +16,7 @@ import {
   type ServiceView,
 } from '../../system/index.ts';
 import { isAnyOf, reportsLeader, usualAttempts } from '../evidence.ts';
-import { outlastingMs, replicasOf, takeAway, unlessChosen } from '../faults.ts';
+import { outlastingMs, replicaNodes, takeAway, unlessChosen } from '../faults.ts';
 
 /** If the leader is unknown, at most this many nodes of a service get a long fault. */
 const NODES_MAX = 5;
@@ -50,7 +50,7 @@ export const longOutage: FullScenario<Place> = {
   *run(place, context) {
     const { view, underLoad } = context;
     const { kind, service, failoverMs } = place;
-    const nodes = view.isAlone ? replicasOf(service, view).slice(0, NODES_MAX) : nodesLeft(place, view);
+    const nodes = view.isAlone ? replicaNodes(service, view).slice(0, NODES_MAX) : nodesLeft(place, view);
     const targets = reportsLeader(service, view) ? [service.target('leader')] : nodes.map((node) => [node]);
     for (const target of targets) {
       if (wasTooShort(place, view)) yield* untilFailover(takeAway(target, kind), place, context);
@@ -91,7 +91,7 @@ export const longOutage: FullScenario<Place> = {
 
 function nodesLeft(place: Place, view: FullScenarioView): NodeId[] {
   const done = longFaults(place, view).flatMap(({ targets }) => targets);
-  return replicasOf(place.service, view)
+  return replicaNodes(place.service, view)
     .slice(0, NODES_MAX)
     .filter((node) => !done.includes(node));
 }

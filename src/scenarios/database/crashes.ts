@@ -1,6 +1,6 @@
 /** Scenarios that stop a node at a moment at which its files matter. */
 import type { FullScenario, FullScenarioContext, NodeId, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
-import { replicasOf } from '../faults.ts';
+import { replicaNodes } from '../faults.ts';
 import { crashKindOf, type FaultPlace, placesOfFaults, slowSyncs, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
@@ -114,7 +114,7 @@ export const interruptedCompaction: FullScenario<FaultPlace> = {
       : unlessAllowed(fault, view),
   *run({ name: kind, service }, context) {
     const { view } = context;
-    const target = [view.random.item(replicasOf(service, view), 'compacts', view.steps().length)];
+    const target = [view.random.item(replicaNodes(service, view), 'compacts', view.steps().length)];
     yield* slowSyncs(target, SLOW_SYNC_MS, context);
     // The first task runs to its end, which shows that it works and how long it takes.
     const fromMs = view.nowMs();

@@ -22,7 +22,7 @@ export const memberReturns: FullScenario<FaultPlace> = {
     let node = cluster.oneOf(cluster.nodes);
     const first = yield* context.inject({ kind, target: cluster.targetOf([node]) }, { mayBeIdle: true });
     // Many stores refuse to remove their leader.
-    if (refusalOf(kind, context.view) !== undefined) {
+    if (lastIdleReason(kind, context.view) !== undefined) {
       yield* context.heal(first);
       node = cluster.oneOf(cluster.without([cluster.leader()]));
       yield* context.inject({ kind, target: [node] });
@@ -77,7 +77,7 @@ function* awaitRemoval(node: NodeId, kind: string, cluster: ScenarioCluster, con
     return voters.includes(other) && !voters.includes(node);
   };
   const isRemoved = (): boolean => cluster.without([node]).some(isRemovedAt);
-  const refusal = (): string | undefined => refusalOf(kind, view);
+  const refusal = (): string | undefined => lastIdleReason(kind, view);
   yield* context.waitFor(() => isRemoved() || refusal() !== undefined);
   if (isRemoved()) return;
   const lack = refusal() === undefined ? `no node reported \`voters\` without ${node}` : `the removal of ${node} failed (${refusal()})`;
@@ -92,7 +92,7 @@ function unlessVotersAreNamed(nodes: readonly NodeId[], { replicas }: FullScenar
 }
 
 /** Why the last fault of this kind had no effect, if it had none. */
-function refusalOf(kind: string, view: FullScenarioView): string | undefined {
+function lastIdleReason(kind: string, view: FullScenarioView): string | undefined {
   const report = view.faults(kind).at(-1)?.report;
   return report?.state === 'idle' ? report.reason : undefined;
 }

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import type { ListedRun } from '../runs/run-index.ts';
 import { LiveRun, type LiveRunOptions } from './live-run.ts';
 import type { LiveState } from './live-state.ts';
-import { viewOf } from './live-view.ts';
+import { buildLiveView } from './live-view.ts';
 
 /** How often the files of a viewed run are read. */
 const POLL_MS = 250;
@@ -121,5 +121,5 @@ function keepAlive(view: ServerResponse): void {
 /** A client that does not read is skipped until it reads again. It misses nothing, because each state is complete. */
 function send(view: ServerResponse, state: LiveState): void {
   if (view.writableEnded || (view.writableNeedDrain && state.ended === undefined)) return;
-  view.write(`event: state\ndata: ${JSON.stringify(viewOf(state))}\n\n`);
+  view.write(`event: state\ndata: ${JSON.stringify(buildLiveView(state))}\n\n`);
 }

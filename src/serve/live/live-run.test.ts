@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { HistoryEvent, TraceItem } from '../../core/index.ts';
 import type { ListedRun } from '../runs/run-index.ts';
 import { LineSplitter, LiveRun } from './live-run.ts';
-import { LiveTally, viewOf } from './live-view.ts';
+import { buildLiveView, LiveTally } from './live-view.ts';
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), 'faultline-live-')));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -54,7 +54,7 @@ describe('LiveRun', () => {
   it('shows a majority phase only if the plan has one, and names the live checkers', () => {
     const seen = (plan: object) => {
       const { live } = follow(JSON.stringify(plan));
-      const view = viewOf(live.state);
+      const view = buildLiveView(live.state);
       live.close();
       return view;
     };
@@ -63,7 +63,7 @@ describe('LiveRun', () => {
     expect(seen({ core, phases: { coreMs: 4000 } }).phases.slice(1, 4)).toEqual(['safety', 'core', 'heal']);
     expect(seen({}).texts['judging']).toBe('Live findings come from raft-safety; the other checkers report when the run ends.');
     const { live } = follow('no plan');
-    expect(viewOf(live.state).texts['judging']).toBe('All checkers report their findings when the run ends.');
+    expect(buildLiveView(live.state).texts['judging']).toBe('All checkers report their findings when the run ends.');
     live.close();
   });
 
@@ -72,7 +72,7 @@ describe('LiveRun', () => {
     const leader = async (...observations: readonly object[]) => {
       appendFileSync(join(dir, 'observations.jsonl'), lines(observations));
       await live.poll();
-      return viewOf(live.state).texts['leader'];
+      return buildLiveView(live.state).texts['leader'];
     };
     expect(await leader()).toBeUndefined();
     expect(await leader({ node: 'n1', atMs: 1, role: 'backup', epoch: 0 })).toBe('none');
@@ -101,7 +101,7 @@ describe('LiveRun', () => {
     writeFileSync(join(dir, 'history.jsonl'), lines([invoke(0), { ...invoke(1), process: 0, type: 'ok' }]));
     await live.poll();
     expect(live.state).toMatchObject({ ops: { ok: 1 }, openCount: 0, timeLimitMs: 5000, ended: { standing: 'unfinished' } });
-    expect(viewOf(live.state).texts['elapsed']).toMatch(/^ran for /);
+    expect(buildLiveView(live.state).texts['elapsed']).toMatch(/^ran for /);
   });
 
   it('opens no watcher if the plan is not JSON', () => {

@@ -6,12 +6,12 @@ import { LIVE_FAULTS_MAX, LIVE_FINDINGS_MAX, type LiveState, type LiveView, RATE
 /** The phases of a run, in order. Only some runs have a majority phase. */
 const phases = ['set-up', 'safety', 'core', 'heal', 'convergence', 'final-reads', 'stop'] as const;
 
-export function viewOf(state: LiveState): LiveView {
+export function buildLiveView(state: LiveState): LiveView {
   const { ops, ended, unreadableCount } = state;
   return {
     phase: state.phase,
     phases: phases.filter((phase) => phase !== 'core' || state.hasMajorityPhase),
-    progress: progressOf(state),
+    progress: safetyPhaseProgress(state),
     texts: {
       elapsed: `${ended === undefined ? 'runs' : 'ran'} for ${formatDuration(state.elapsedMs)}`,
       rate: formatCount(state.okPerSecond),
@@ -33,7 +33,7 @@ export function viewOf(state: LiveState): LiveView {
   };
 }
 
-function progressOf({ timeLimitMs, loadElapsedMs }: LiveState): number {
+function safetyPhaseProgress({ timeLimitMs, loadElapsedMs }: LiveState): number {
   if (timeLimitMs === undefined || loadElapsedMs === undefined) return 0;
   return Math.min(1, Math.max(0, loadElapsedMs / timeLimitMs));
 }

@@ -1,12 +1,12 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Json } from '../../core/index.ts';
-import { nameOf, Panel, State } from '../../report/html/page/index.ts';
+import { Panel, State, standingName } from '../../report/html/page/index.ts';
 import { brief, formatCount, formatDuration, formatMs, groupBy, plural, readableJson, titleOfChecker } from '../../report/index.ts';
 import type { Comparison } from '../compare-runs.ts';
 import type { ShownFinding, ShownVerdict } from '../runs/read-run.ts';
-import { type ListedRun, type RunStatus, statusOf } from '../runs/run-index.ts';
+import { type ListedRun, listedRunStatus, type RunStatus } from '../runs/run-index.ts';
 import { diffAddress, formatStart, Layout, runAddress } from './layout.tsx';
-import { type Column, More, quantiles, Table, verdictOf } from './table.tsx';
+import { type Column, More, quantiles, renderVerdictBadge, Table } from './table.tsx';
 
 const VALUE_CHARS_MAX = 160;
 /** Smaller changes of a number are usually noise, and are not marked. */
@@ -19,7 +19,7 @@ export function diffPage(comparison: Comparison): VNode {
   const noChanges = plan === undefined ? 'One of the two plans cannot be read.' : 'The plans are identical, including the seed.';
   return (
     <Layout title={`${before.name} and ${after.name}`} name="compare two runs">
-      <h1>{headlineOf(comparison)}</h1>
+      <h1>{comparisonHeadline(comparison)}</h1>
       <p class="lede">{describeDifferences(comparison)}</p>
       <a href={diffAddress(after, before)}>Swap the runs</a>
       <Panel id="figures" title="Results" isWide>
@@ -55,9 +55,9 @@ const sameOutcomes: Readonly<Record<RunStatus, string>> = {
   unfinished: 'Neither run has a verdict',
 };
 
-function headlineOf({ before, after }: Comparison): string {
-  if (statusOf(before) === statusOf(after)) return sameOutcomes[statusOf(after)];
-  return `The outcome changed from “${nameOf(statusOf(before))}” to “${nameOf(statusOf(after))}”`;
+function comparisonHeadline({ before, after }: Comparison): string {
+  if (listedRunStatus(before) === listedRunStatus(after)) return sameOutcomes[listedRunStatus(after)];
+  return `The outcome changed from “${standingName(listedRunStatus(before))}” to “${standingName(listedRunStatus(after))}”`;
 }
 
 function describeDifferences({ plan, findings }: Comparison): string {
@@ -77,7 +77,7 @@ function figures({ before, after, verdicts: [a, b] }: Comparison): VNode {
   const activeCount = (verdict: ShownVerdict | undefined) => verdict?.faults.filter(({ state }) => state === 'in-force').length;
   const rows = [
     ['started', formatStart(before), formatStart(after)],
-    ['outcome', <State state={statusOf(before)} />, <State state={statusOf(after)} />],
+    ['outcome', <State state={listedRunStatus(before)} />, <State state={listedRunStatus(after)} />],
     ['result', before.headline, after.headline],
     row('duration', before.durationMs, after.durationMs, formatDuration),
     row('ok', before.ops?.ok, after.ops?.ok),
@@ -145,8 +145,8 @@ function latencyCell({ before, after }: LatencyRow, field: `${(typeof quantiles)
 
 const checkerColumns: readonly Column<Comparison['checkers'][number]>[] = [
   { kind: 'entry', cell: ({ name }) => titleOfChecker(name) },
-  { cell: ({ before }) => verdictOf(before) },
-  { cell: ({ after }) => verdictOf(after) },
+  { cell: ({ before }) => renderVerdictBadge(before) },
+  { cell: ({ after }) => renderVerdictBadge(after) },
 ];
 
 const planColumns: readonly Column<NonNullable<Comparison['plan']>['changes'][number]>[] = [

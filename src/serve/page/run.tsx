@@ -1,14 +1,14 @@
 import type { VNode } from 'preact';
 import { worldNamed } from '../../core/index.ts';
-import { Banner, Chips, Command, nameOf, Panel } from '../../report/html/page/index.ts';
+import { Banner, Chips, Command, Panel, standingName } from '../../report/html/page/index.ts';
 import { describeOps, describeTarget, formatCount, formatDuration, formatMs, plural, titleOfChecker } from '../../report/index.ts';
 import type { LiveView } from '../live/live-state.ts';
 import type { Latency, ShownFinding, ShownVerdict } from '../runs/read-run.ts';
 import { RUN_FILES_MAX, type RunFiles } from '../runs/run-files.ts';
-import { type ListedRun, statusOf } from '../runs/run-index.ts';
+import { type ListedRun, listedRunStatus } from '../runs/run-index.ts';
 import { diffAddress, formatStart, Layout, runAddress } from './layout.tsx';
 import { Live, type LiveProps } from './live.tsx';
-import { type Column, More, quantiles, Table, verdictOf } from './table.tsx';
+import { type Column, More, quantiles, renderVerdictBadge, Table } from './table.tsx';
 
 /** Maximum number of files on the page. The archive contains all files. */
 const FILES_SHOWN_MAX = 100;
@@ -20,8 +20,8 @@ const RELOAD_SECONDS = 2;
 /** The page of one run: a short summary of the result, with links to its report, its files and the previous run of its plan. */
 export function runPage(run: ListedRun, verdict: ShownVerdict | undefined, files: RunFiles, previous: ListedRun | undefined): VNode {
   const address = runAddress(run);
-  const status = statusOf(run);
-  const word = status === 'expected' ? 'violation, expected by the suite' : nameOf(status);
+  const status = listedRunStatus(run);
+  const word = status === 'expected' ? 'violation, expected by the suite' : standingName(status);
   const [headline, lede] = run.running
     ? ['This run is in progress', 'Its live view shows the current state.']
     : ['This run has no verdict', 'It ended early. “faultline check” checks what was recorded.'];
@@ -30,7 +30,7 @@ export function runPage(run: ListedRun, verdict: ShownVerdict | undefined, files
     <Layout title={`${run.plan}, seed ${run.seed}`} parent={plan} name={run.name} aside={formatStart(run)}>
       <Banner tone={status} word={word} headline={verdict?.headline ?? headline}>
         <p class="lede">{verdict?.lede ?? run.trouble ?? lede}</p>
-        <Chips label="Facts" items={factsOf(run)} />
+        <Chips label="Facts" items={listedRunFacts(run)} />
         <div id="command">{verdict?.reproduce !== undefined && <Command text={verdict.reproduce} />}</div>
       </Banner>
       <nav class="tiles" aria-label="This run">
@@ -60,7 +60,7 @@ export function livePage(run: ListedRun, view: LiveView): VNode {
   );
 }
 
-function factsOf({ world, system, workload, bugs, seed, durationMs, ops, faultCount }: ListedRun): string[] {
+function listedRunFacts({ world, system, workload, bugs, seed, durationMs, ops, faultCount }: ListedRun): string[] {
   return [
     system === undefined ? '' : `system ${system}`,
     workload === undefined ? '' : `workload ${workload}`,
@@ -84,7 +84,7 @@ function tile(address: string | undefined, title: string, text: string): VNode {
 
 const checkerColumns: readonly Column<ShownVerdict['checkers'][number]>[] = [
   { kind: 'entry', cell: ({ name }) => titleOfChecker(name) },
-  { cell: ({ verdict }) => verdictOf(verdict) },
+  { cell: ({ verdict }) => renderVerdictBadge(verdict) },
   { kind: 'reason', cell: ({ reason }) => reason },
 ];
 

@@ -1,9 +1,9 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { worldNamed } from '../../core/index.ts';
-import { nameOf, State } from '../../report/html/page/index.ts';
+import { State, standingName } from '../../report/html/page/index.ts';
 import { formatCount, formatDuration, formatMs, groupBy, plural } from '../../report/index.ts';
 import type { ListedRun, Listing, RunQuery, SortKey } from '../runs/run-index.ts';
-import { addressOf, fieldNames, runStatuses, search, sortRuns, statusOf } from '../runs/run-index.ts';
+import { fieldNames, listedRunStatus, runStatuses, runTableUrl, search, sortRuns } from '../runs/run-index.ts';
 import { type ListedCampaign, NewestCampaigns } from './campaigns.tsx';
 import { formatStart, Layout, runAddress } from './layout.tsx';
 import { type Column, More, Table } from './table.tsx';
@@ -15,7 +15,7 @@ const PAGE_RUNS = 100;
 /** The table of runs, with search, filter, order, pages and trends. All of them are part of the URL, so that they work without a script. */
 export function runsPage(root: string, { runs, unread, omitted }: Listing, query: RunQuery, campaigns: readonly ListedCampaign[]): VNode {
   const found = search(runs, query.text);
-  const filtered = query.status === undefined ? found : found.filter((run) => statusOf(run) === query.status);
+  const filtered = query.status === undefined ? found : found.filter((run) => listedRunStatus(run) === query.status);
   return (
     <Layout title="Runs" aside={root}>
       <h1 class="spoken">Runs</h1>
@@ -69,17 +69,17 @@ function searchForm({ text, status, sort, ascending }: RunQuery): VNode {
 }
 
 function filters(found: readonly ListedRun[], query: RunQuery): VNode {
-  const groups = groupBy(found, statusOf);
+  const groups = groupBy(found, listedRunStatus);
   const present = runStatuses.filter((status) => groups.has(status) || query.status === status);
   const filter = (status: RunQuery['status'], name: string, count = 0) => (
     <li aria-current={query.status === status}>
-      <a href={addressOf(query, { status })}>{`${name} ${formatCount(count)}`}</a>
+      <a href={runTableUrl(query, { status })}>{`${name} ${formatCount(count)}`}</a>
     </li>
   );
   return (
     <ul class="chips" aria-label="Outcomes">
       {filter(undefined, 'all', found.length)}
-      {present.map((status) => filter(status, nameOf(status), groups.get(status)?.length))}
+      {present.map((status) => filter(status, standingName(status), groups.get(status)?.length))}
     </ul>
   );
 }
@@ -108,26 +108,26 @@ function runTable(runs: readonly ListedRun[], query: RunQuery): VNode {
         </button>
       </div>
       <div class="panel wide">
-        <Table rows={runs.slice((page - 1) * PAGE_RUNS, page * PAGE_RUNS)} columns={columnsOf(query)} classOf={statusOf} />
+        <Table rows={runs.slice((page - 1) * PAGE_RUNS, page * PAGE_RUNS)} columns={runTableColumns(query)} classOf={listedRunStatus} />
       </div>
       <More count={pages - 1}>
-        {page > 1 && <a href={addressOf(query, { page: page - 1 })}>← newer</a>} page {page} of {pages}, {PAGE_RUNS} runs each{' '}
-        {page < pages && <a href={addressOf(query, { page: page + 1 })}>older →</a>}
+        {page > 1 && <a href={runTableUrl(query, { page: page - 1 })}>← newer</a>} page {page} of {pages}, {PAGE_RUNS} runs each{' '}
+        {page < pages && <a href={runTableUrl(query, { page: page + 1 })}>older →</a>}
       </More>
     </form>
   );
 }
 
-function columnsOf(query: RunQuery): Column<ListedRun>[] {
+function runTableColumns(query: RunQuery): Column<ListedRun>[] {
   const sortable = (name: string, sort: SortKey): Pick<Column<ListedRun>, 'title' | 'order'> => {
-    const address = addressOf(query, { sort, ascending: query.sort === sort && !query.ascending });
+    const address = runTableUrl(query, { sort, ascending: query.sort === sort && !query.ascending });
     const order = query.ascending ? 'ascending' : 'descending';
     return { title: <a href={address}>{name}</a>, order: query.sort === sort ? order : undefined };
   };
   return [
     { title: <span class="spoken">compare</span>, cell: checkbox },
-    { title: 'outcome', cell: (run) => <State state={statusOf(run)} /> },
-    { ...sortable('plan', 'plan'), kind: 'entry', cell: planOf },
+    { title: 'outcome', cell: (run) => <State state={listedRunStatus(run)} /> },
+    { ...sortable('plan', 'plan'), kind: 'entry', cell: renderPlanCell },
     { ...sortable('started, UTC', 'started'), kind: 'number', cell: (run) => formatStart(run).replace(' UTC', '') },
     { title: 'seed', kind: 'number', cell: ({ seed }) => seed },
     {
@@ -141,7 +141,7 @@ function columnsOf(query: RunQuery): Column<ListedRun>[] {
       cell: ({ ops }) => ops && [ops.ok, ops.fail, ops.info].map(formatCount).join(' / '),
     },
     { ...sortable('p99', 'p99'), kind: 'number', cell: ({ p99 }) => p99 && [formatMs(p99.ms), <span class="dim"> {p99.f}</span>] },
-    { title: 'result', kind: 'came', cell: resultOf },
+    { title: 'result', kind: 'came', cell: renderResultCell },
   ];
 }
 
@@ -149,10 +149,10 @@ function checkbox({ plan, name, seed }: ListedRun): VNode {
   return <input type="checkbox" name="run" value={`${plan}/${name}`} aria-label={`Compare ${plan}, seed ${seed}`} />;
 }
 
-function planOf(run: ListedRun): VNode {
+function renderPlanCell(run: ListedRun): VNode {
   return (
     <>
-      <a href={statusOf(run) === 'running' ? `${runAddress(run)}/live` : runAddress(run)}>{run.plan}</a>
+      <a href={listedRunStatus(run) === 'running' ? `${runAddress(run)}/live` : runAddress(run)}>{run.plan}</a>
       {!worldNamed(run.world).realProcesses && <span class="tag dim">simulated</span>}
       {run.bugs.map((bug) => (
         <span class="tag unknown">{bug}</span>
@@ -161,7 +161,7 @@ function planOf(run: ListedRun): VNode {
   );
 }
 
-function resultOf(run: ListedRun): ComponentChildren {
+function renderResultCell(run: ListedRun): ComponentChildren {
   if (run.headline !== undefined) return run.headline;
   if (run.running) return <a href={`${runAddress(run)}/live`}>watch it live</a>;
   return <span class="dim">{run.trouble ?? 'it ended early'}</span>;

@@ -29,14 +29,14 @@ export function Table<Row>({ rows, columns, classOf, none }: TableProps<Row>): V
       <thead>{columns.some(({ title }) => title !== undefined) && <tr>{headers}</tr>}</thead>
       <tbody>
         {rows.map((row) => (
-          <tr class={classOf?.(row)}>{columns.map((column) => cellOf(row, column))}</tr>
+          <tr class={classOf?.(row)}>{columns.map((column) => renderTableCell(row, column))}</tr>
         ))}
       </tbody>
     </table>
   );
 }
 
-function cellOf<Row>(row: Row, { kind, cell }: Column<Row>): VNode {
+function renderTableCell<Row>(row: Row, { kind, cell }: Column<Row>): VNode {
   return kind === 'entry' ? (
     <th scope="row" class={kind}>
       {cell(row)}
@@ -52,7 +52,7 @@ export function More({ count, children }: { readonly count: number; readonly chi
 }
 
 /** A checker's verdict. It has one of three colours, whatever the file contains. */
-export function verdictOf(verdict = 'not run'): VNode {
+export function renderVerdictBadge(verdict = 'not run'): VNode {
   return <span class={`verdict ${verdict === 'valid' || verdict === 'invalid' ? verdict : 'unknown'}`}>{verdict}</span>;
 }
 

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
-import { nameOf, Panel } from '../../report/html/page/index.ts';
+import { Panel, standingName } from '../../report/html/page/index.ts';
 import { formatCount, formatDuration, formatMs, groupBy, plural } from '../../report/index.ts';
-import { addressOf, type ListedRun, type RunQuery, statusOf } from '../runs/run-index.ts';
+import { type ListedRun, listedRunStatus, type RunQuery, runTableUrl } from '../runs/run-index.ts';
 import { formatStart, runAddress } from './layout.tsx';
 import { type Column, More, Table } from './table.tsx';
 
@@ -25,7 +25,7 @@ export function Trends({ runs, query }: { readonly runs: readonly ListedRun[]; r
   const [first] = plans;
   if (first === undefined) return null;
   if (plans.length === 1) return onePlan(first.name, first.newest, first.all.length - RUNS_MAX);
-  const linkTo = (plan: string) => <a href={addressOf(query, { text: `plan:${/\s/.test(plan) ? `"${plan}"` : plan}` })}>{plan}</a>;
+  const linkTo = (plan: string) => <a href={runTableUrl(query, { text: `plan:${/\s/.test(plan) ? `"${plan}"` : plan}` })}>{plan}</a>;
   const columns: Column<typeof first>[] = [
     { title: 'plan', kind: 'entry', cell: ({ name }) => linkTo(name) },
     { title: 'runs', kind: 'number', cell: ({ all }) => formatCount(all.length) },
@@ -63,7 +63,7 @@ function onePlan(plan: string, runs: readonly ListedRun[], omitted: number): VNo
 
 /** A bar for each run, with the newest at the right. */
 function outcomes(runs: readonly ListedRun[]): VNode {
-  const summary = [...groupBy(runs, statusOf)].map(([status, all]) => `${all.length} ${status}`).join(', ');
+  const summary = [...groupBy(runs, listedRunStatus)].map(([status, all]) => `${all.length} ${status}`).join(', ');
   const width = Math.max(runs.length, 12);
   return (
     <svg class="strip" preserveAspectRatio="none" viewBox={`${runs.length - width} 0 ${width} 1`} aria-label={`Outcomes: ${summary}`}>
@@ -85,7 +85,7 @@ function chart(runs: readonly ListedRun[], { name, of, format }: Metric, isLarge
   const point = (run: ListedRun, i: number) => {
     const value = of(run);
     // A small chart marks only the last run and runs that did not pass.
-    if (value === undefined || (!isLarge && statusOf(run) === 'pass' && i < runs.length - 1)) return null;
+    if (value === undefined || (!isLarge && listedRunStatus(run) === 'pass' && i < runs.length - 1)) return null;
     return mark(run, <circle cx={x(i)} cy={y(value)} r={isLarge ? 3.5 : 2.2} />, `: ${format(value)}`);
   };
   const level = (value: number, text: string) => (
@@ -112,8 +112,8 @@ const largeChart = { width: 400, height: 130, left: 58, margin: 10 };
 /** A shape in the colour of a run's outcome, which links to the run. */
 function mark(run: ListedRun, shape: VNode, detail = ''): VNode {
   return (
-    <a href={runAddress(run)} tabindex={-1} class={`standing ${statusOf(run)}`}>
-      <title>{`${run.plan}, seed ${run.seed}, ${formatStart(run)}, ${nameOf(statusOf(run))}${detail}`}</title>
+    <a href={runAddress(run)} tabindex={-1} class={`standing ${listedRunStatus(run)}`}>
+      <title>{`${run.plan}, seed ${run.seed}, ${formatStart(run)}, ${standingName(listedRunStatus(run))}${detail}`}</title>
       {shape}
     </a>
   );

@@ -76,11 +76,11 @@ export function readVerdict(dir: string): ShownVerdict | Unreadable | undefined 
   if (trouble !== undefined) return { trouble };
   if (value === undefined) return undefined;
   return isJsonObject(value) && isOutcome(value['outcome'])
-    ? shownOf(value, value['outcome'])
+    ? parseShownVerdict(value, value['outcome'])
     : { trouble: `${runFiles.verdict} contains no verdict` };
 }
 
-function shownOf(value: JsonObject, outcome: Outcome): ShownVerdict {
+function parseShownVerdict(value: JsonObject, outcome: Outcome): ShownVerdict {
   const results = objectAt(value, 'results');
   const performance = objectAt(objectAt(results, 'performance'), 'data');
   const gapMs = numberAt(objectAt(objectAt(performance, 'availability'), 'longestGap'), 'lengthMs');
@@ -90,23 +90,23 @@ function shownOf(value: JsonObject, outcome: Outcome): ShownVerdict {
   const ops = opsOf(objectAt(value, 'ops'));
   return {
     outcome,
-    ...explanationOf(value),
+    ...explainStoredVerdict(value),
     ...(outcome === 'violation' && value['expected'] === true ? { expected: true as const } : {}),
     ...(orUndefined(() => isSkipped(value as unknown as RunVerdict)) === true ? { skipped: true as const } : {}),
     ...optionalText('build', value),
     ...optionalText('reproduce', value),
     ...defined({ durationMs, ops }),
-    checkers: checkersOf(results),
-    findings: findingsOf(results),
-    faults: faultsOf(value['faults']),
+    checkers: parseShownCheckers(results),
+    findings: parseShownFindings(results),
+    faults: parseShownFaults(value['faults']),
     faultCount: listAt(value, 'faults').length,
-    latency: latencyOf(objectAt(performance, 'latency')),
+    latency: parseLatencies(objectAt(performance, 'latency')),
     ...defined({ okDuringFaults, longestGapMs: gapMs, downtimeMs }),
   };
 }
 
 /** The same sentences as in the report, if the verdict is complete enough. */
-function explanationOf(value: JsonObject): Pick<ShownVerdict, 'headline' | 'lede' | 'resultLine'> {
+function explainStoredVerdict(value: JsonObject): Pick<ShownVerdict, 'headline' | 'lede' | 'resultLine'> {
   try {
     const { headline, lede } = explainOutcome(value as unknown as RunVerdict);
     const resultLine = value['outcome'] === 'inconclusive' ? lede : headline;
@@ -128,7 +128,7 @@ function opsOf(ops: JsonObject): ShownVerdict['ops'] {
   return ok === undefined || fail === undefined || info === undefined ? undefined : { ok, fail, info };
 }
 
-function checkersOf(results: JsonObject): ShownVerdict['checkers'] {
+function parseShownCheckers(results: JsonObject): ShownVerdict['checkers'] {
   return Object.entries(results)
     .slice(0, CHECKERS_MAX)
     .flatMap(([name, result]) => {
@@ -138,7 +138,7 @@ function checkersOf(results: JsonObject): ShownVerdict['checkers'] {
 }
 
 /** In the order of the report, unless the findings are too malformed to be sorted. */
-function findingsOf(results: JsonObject): ShownFinding[] {
+function parseShownFindings(results: JsonObject): ShownFinding[] {
   const stored = Object.entries(results).flatMap(([checker, result]) =>
     (isJsonObject(result) ? listAt(result, 'findings') : []).map((finding) => ({ checker, finding })),
   );
@@ -172,7 +172,7 @@ export function shownFinding(checker: string, finding: Finding): ShownFinding {
   };
 }
 
-function faultsOf(faults: Json | undefined): ShownVerdict['faults'] {
+function parseShownFaults(faults: Json | undefined): ShownVerdict['faults'] {
   return (Array.isArray(faults) ? (faults as readonly Json[]) : [])
     .slice(0, FAULTS_MAX)
     .filter(isJsonObject)
@@ -184,7 +184,7 @@ function faultsOf(faults: Json | undefined): ShownVerdict['faults'] {
     }));
 }
 
-function latencyOf(latency: JsonObject): Latency[] {
+function parseLatencies(latency: JsonObject): Latency[] {
   return Object.entries(latency)
     .slice(0, LATENCIES_MAX)
     .flatMap(([f, summary]) => {

@@ -26,7 +26,7 @@ export interface RunFiles {
  * nodes. Files with a second name (a hard link) are not served: another user who can write to this folder could have linked a private file
  * of the user who runs the server. Faultline creates no hard links, except for power cuts, in `work`.
  */
-export function filesOf(dir: string): RunFiles {
+export function listRunFiles(dir: string): RunFiles {
   const gathered: Gathered = { files: [], linkedCount: 0 };
   const omitted = gather(dir, '', 0, gathered);
   return { files: gathered.files.sort((a, b) => (a.path < b.path ? -1 : 1)), omitted, linkedCount: gathered.linkedCount };

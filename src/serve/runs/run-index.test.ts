@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { renderPage } from '../page/layout.tsx';
 import { runsPage } from '../page/runs.tsx';
-import { parseQuery, RunIndex, search, statusOf } from './run-index.ts';
+import { listedRunStatus, parseQuery, RunIndex, search } from './run-index.ts';
 
 let root: string;
 
@@ -74,7 +74,7 @@ describe('RunIndex', () => {
     write(4, 'pass', { expected: true });
     const index = new RunIndex(root);
     await index.refresh();
-    expect(index.listing.runs.map((run) => [statusOf(run), run.headline])).toEqual([
+    expect(index.listing.runs.map((run) => [listedRunStatus(run), run.headline])).toEqual([
       ['pass', 'The verdict is incomplete'],
       ['expected', 'mine found a violation'],
       ['inconclusive', 'Only 8 operations succeeded.'],

@@ -68,7 +68,7 @@ export class RunIndex {
 
   /** If the run was in progress when it was listed, it is read again, so that its result is shown as soon as it ends. */
   find(plan: string, name: string): ListedRun | undefined {
-    const listed = this.#byName.get(keyOf(plan, name));
+    const listed = this.#byName.get(runIndexKey(plan, name));
     return listed?.running === true ? lookAt({ ...listed, startedAt: new Date(listed.startedAtMs) }, undefined).run : listed;
   }
 
@@ -108,7 +108,7 @@ export class RunIndex {
 
   #show(listing: Listing): void {
     this.#listing = listing;
-    this.#byName = new Map(listing.runs.map((run) => [keyOf(run.plan, run.name), run]));
+    this.#byName = new Map(listing.runs.map((run) => [runIndexKey(run.plan, run.name), run]));
   }
 }
 
@@ -125,7 +125,7 @@ function lookAt({ dir, plan, name, startedAt, seed }: RunFolder, before: CachedR
 }
 
 /** The key is unique, because names contain no slash. */
-function keyOf(plan: string, name: string): string {
+function runIndexKey(plan: string, name: string): string {
   return `${plan}/${name}`;
 }
 
@@ -160,7 +160,7 @@ export function parseQuery(params: URLSearchParams): RunQuery {
 }
 
 /** The URL of the table for this query with some changes. Default values are omitted. */
-export function addressOf(query: RunQuery, change: Partial<RunQuery> = {}): string {
+export function runTableUrl(query: RunQuery, change: Partial<RunQuery> = {}): string {
   const { text, status, sort, ascending, page } = { ...query, page: 1, ...change };
   const params = new URLSearchParams();
   if (text !== '') params.set('q', text);
@@ -172,7 +172,7 @@ export function addressOf(query: RunQuery, change: Partial<RunQuery> = {}): stri
   return search === '' ? '/' : `/?${search}`;
 }
 
-export function statusOf({ outcome, expected, skipped, running }: ListedRun): RunStatus {
+export function listedRunStatus({ outcome, expected, skipped, running }: ListedRun): RunStatus {
   if (skipped === true) return 'skipped';
   if (expected === true) return 'expected';
   return outcome ?? (running ? 'running' : 'unfinished');
@@ -214,7 +214,7 @@ function matches(run: ListedRun, { negated, field, value }: SearchTerm): boolean
 const fields: Readonly<Record<string, (run: ListedRun) => readonly string[]>> = {
   plan: ({ plan }) => [plan],
   name: ({ name }) => [name],
-  outcome: (run) => (run.expected === true ? ['violation, expected'] : [statusOf(run)]),
+  outcome: (run) => (run.expected === true ? ['violation, expected'] : [listedRunStatus(run)]),
   seed: ({ seed }) => [String(seed)],
   system: ({ system }) => (system === undefined ? [] : [system]),
   workload: ({ workload }) => (workload === undefined ? [] : [workload]),

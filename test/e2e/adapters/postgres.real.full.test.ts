@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { defaultConfig, programOf } from '../../../nodes/adapters/postgres/server.ts';
+import { defaultConfig, findPostgresProgram } from '../../../nodes/adapters/postgres/server.ts';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { localCapabilities } from '../../../src/cluster/local/index.ts';
 import type { CampaignSummary } from '../../../src/core/index.ts';
@@ -15,7 +15,7 @@ const canCutPower = localCapabilities().separateDisks?.() === true;
 
 function isInstalled(): boolean {
   try {
-    return hasProgram(programOf(defaultConfig, 'postgres'));
+    return hasProgram(findPostgresProgram(defaultConfig, 'postgres'));
   } catch {
     return hasProgram('postgres');
   }

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { defaultConfig as mariadbConfig, programOf as mariadbProgram } from '../../../nodes/adapters/mariadb/system.ts';
-import { defaultConfig as postgresConfig, programOf as postgresProgram } from '../../../nodes/adapters/postgres/server.ts';
+import { defaultConfig as mariadbConfig, findMariadbProgram as mariadbProgram } from '../../../nodes/adapters/mariadb/system.ts';
+import { defaultConfig as postgresConfig, findPostgresProgram as postgresProgram } from '../../../nodes/adapters/postgres/server.ts';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { orUndefined, type RunVerdict } from '../../../src/core/index.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';

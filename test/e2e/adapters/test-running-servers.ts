@@ -5,7 +5,7 @@ import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import pg from 'pg';
-import { defaultConfig, programOf } from '../../../nodes/adapters/postgres/server.ts';
+import { defaultConfig, findPostgresProgram } from '../../../nodes/adapters/postgres/server.ts';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { type JsonObject, orUndefined } from '../../../src/core/index.ts';
 import { killAfterFile } from '../../../src/test-resources.ts';
@@ -80,7 +80,7 @@ export interface RunningPostgres extends RunningServers {
 }
 
 export function canStartPostgres(): boolean {
-  return hasProgram(orUndefined(() => programOf(defaultConfig, 'postgres')) ?? 'postgres') && hasProgram('openssl', ['version']);
+  return hasProgram(orUndefined(() => findPostgresProgram(defaultConfig, 'postgres')) ?? 'postgres') && hasProgram('openssl', ['version']);
 }
 
 /** A primary, which has the last port, and a synchronous standby. */
@@ -97,7 +97,7 @@ export async function startPostgres(folder: string): Promise<RunningPostgres> {
   }
   const options = { ...user, cwd: home };
   const run = (file: string, ...args: string[]): unknown => execFileSync(file, args, { ...options, stdio: 'pipe' });
-  const program = (name: string): string => programOf(defaultConfig, name);
+  const program = (name: string): string => findPostgresProgram(defaultConfig, name);
   const start = (name: string, port: number, ...settings: string[]): ChildProcess => {
     const all = [`port=${port}`, `listen_addresses=${host}`, 'unix_socket_directories=', 'ssl=on', ...settings];
     return startServer(program('postgres'), ['-D', name, ...all.flatMap((setting) => ['-c', setting])], options);

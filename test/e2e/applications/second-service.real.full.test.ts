@@ -3,7 +3,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { reportMissing } from '../../../nodes/test-programs.ts';
-import { subjectOf } from '../../../src/cli/options/subject.ts';
+import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import type { Cluster } from '../../../src/cluster/index.ts';
 import { chooseDiskMethod } from '../../../src/cluster/local/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
@@ -31,7 +31,7 @@ const withToken = "access: () => ({ tokenFile: 'token' }), env: { TOKEN: 'open-s
 
 describe('in the plan', () => {
   async function planned(b: string, { a = '', ...options }: TillOptions & { a?: string } = {}) {
-    const { entries, systems } = await subjectOf(tills.suite({ a, b }, options), { bug: [] }, 'local');
+    const { entries, systems } = await subjectWithoutPlans(tills.suite({ a, b }, options), { bug: [] }, 'local');
     const expansion = expandEntry(entries[0] ?? expect.unreachable(), 1, systems);
     return { ...expansion, support: faultSupport(expansion.system, 'local') };
   }

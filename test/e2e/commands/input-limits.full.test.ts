@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { campaignSeeds, seedsToRun } from '../../../src/cli/commands/sim/seeds.ts';
 import { cutShard } from '../../../src/cli/options/plan-runs.ts';
-import { shareOf } from '../../../src/cli/options/shard.ts';
+import { countShardRuns } from '../../../src/cli/options/shard.ts';
 import { parseSeeds, readInputFile } from '../../../src/suite/index.ts';
 import { makeFolder, runCli } from '../support/test-cli.ts';
 
@@ -91,7 +91,7 @@ it('gives a shard every n-th of the sorted, distinct seeds', () => {
     for (const index of numbers(Math.min(count, all.length))) {
       const expected = cutShard(all, { index, count });
       expect(seedsToRun(campaign, 1, { index, count })).toEqual(expected);
-      expect(shareOf(all.length, { index, count })).toBe(expected.length);
+      expect(countShardRuns(all.length, { index, count })).toBe(expected.length);
     }
   });
   fc.assert(property);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type EvidenceType, isJsonObject, type Json, type Plan, type RunVerdict } from '../../../src/core/index.ts';
-import { failureKindOf, findingsInOrder, operationsOf, otherFieldsOf } from '../../../src/findings/index.ts';
+import { failureKindOf, findingOperations, findingsInOrder, otherFieldsOf } from '../../../src/findings/index.ts';
 import { formatVerdict } from '../../../src/report/index.ts';
 import { declarationsOf } from '../../../src/run/record/declarations.ts';
 import { simulatedPlan } from '../../../src/run/test-simulated.ts';
@@ -113,7 +113,7 @@ it('a run on real processes prints and stores its proof with all its keys in --e
 function proofOf({ results }: RunVerdict) {
   return findingsInOrder(results).map(({ finding }) => ({
     kind: failureKindOf(finding),
-    operations: operationsOf(finding).map(({ event }) => event),
+    operations: findingOperations(finding).map(({ event }) => event),
     otherFields: Object.keys(otherFieldsOf(finding, true)),
   }));
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { deepSeedOf, drawPlan } from '../../../src/campaign/index.ts';
 import { planCampaign } from '../../../src/cli/options/plan-runs.ts';
-import { subjectOf } from '../../../src/cli/options/subject.ts';
+import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import { registry } from '../../../src/scenarios/index.ts';
 import { runCli } from '../support/test-cli.ts';
 import { type GoalRun, GoalSystems } from './test-systems.ts';
@@ -180,7 +180,7 @@ it('the second run of a budget has each scenario and each fault of the system', 
 });
 
 it.each(['random', 'swarm'] as const)('with %s, an entry with an older baseline keeps the load that was measured', async (strategy) => {
-  const { entries, systems: known } = await subjectOf('smoke', { bug: [], workload: 'list-append' }, 'simulated');
+  const { entries, systems: known } = await subjectWithoutPlans('smoke', { bug: [], workload: 'list-append' }, 'simulated');
   const both = entries.flatMap((entry) => [entry, { ...entry, hasOldBaseline: true as const }]);
   const [fresh, measured] = both.map((entry) => drawPlan(entry, 1, strategy, { workload: 'list-append' }, known).plan);
   expect(fresh?.workload).toHaveProperty('changesPerKey');

@@ -2,13 +2,13 @@
 import { expect, it } from 'vitest';
 import { drawPlan, type ExploreStrategy } from '../../../src/campaign/index.ts';
 import { planCampaign } from '../../../src/cli/options/plan-runs.ts';
-import { subjectOf } from '../../../src/cli/options/subject.ts';
+import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import { possibleFaults } from '../../../src/core/index.ts';
 import { resolvePlan, simulateRun } from '../../../src/run/index.ts';
 import { parsePlan } from '../../../src/suite/index.ts';
 
 async function simulate(bug: string[], seed: number, strategy: ExploreStrategy = 'random') {
-  const { entries, systems } = await subjectOf(undefined, { bug }, 'simulated');
+  const { entries, systems } = await subjectWithoutPlans(undefined, { bug }, 'simulated');
   const [expansion] = entries.map((entry) => drawPlan(entry, seed, strategy, {}, systems));
   if (expansion === undefined) throw new Error('expected an entry');
   return simulateRun({ expansion, reproduce: () => '' });
@@ -56,7 +56,7 @@ it('finds a bug in that run', async () => {
 });
 
 it('keeps the limit on idle faults that a suite declares', async () => {
-  const { entries, systems } = await subjectOf(undefined, { bug: [] }, 'simulated');
+  const { entries, systems } = await subjectWithoutPlans(undefined, { bug: [] }, 'simulated');
   const declaring = entries.map((entry) => ({ ...entry, limits: { ...entry.limits, maxIdleFaults: 0.1 } }));
   const plans = declaring.map((entry) => drawPlan(entry, 1_010_107, 'deep', { keepSuite: true }, systems).plan);
   expect(plans).toMatchObject([{ limits: { maxIdleFaults: 0.1 } }]);

@@ -55,7 +55,7 @@ export async function checkAsync<State>(
     throw new TypeError(`porcupine-wasm: expected workers to be a number from 0, got ${requestedWorkers}`);
   await load();
   const started = performance.now();
-  const address = addressOf(model);
+  const address = findModelAddress(model);
   const loadedModel = (typeof model === 'object' && 'step' in model ? model : await modelAt(asAddress(model))) as Model<State>;
   const partitions = partition(loadedModel, history);
   const events = partitions.reduce((sum, part) => sum + part.events.length, 0);
@@ -100,7 +100,7 @@ type ModelAddress =
   | { readonly module: string; readonly export?: string; readonly init?: unknown };
 
 /** The address of the model; undefined if other threads cannot load it. */
-function addressOf<State>(model: Model<State> | ModelSource): ModelAddress | undefined {
+function findModelAddress<State>(model: Model<State> | ModelSource): ModelAddress | undefined {
   if (typeof model === 'string' || !('step' in model)) return asAddress(model);
   return Object.hasOwn(models, model.name) && (models[model.name] as unknown) === model ? { name: model.name } : undefined;
 }

@@ -21,7 +21,7 @@ export const runInWorkers: Workers = {
     const workers = start(shares);
     if (workers === undefined) return undefined;
     // If one worker fails, the others are stopped too.
-    return Promise.all(workers.map(resultOf)).finally(() => Promise.all(workers.map((worker) => worker.terminate())));
+    return Promise.all(workers.map(awaitWorkerResults)).finally(() => Promise.all(workers.map((worker) => worker.terminate())));
   },
 };
 
@@ -40,7 +40,7 @@ function start(shares: readonly Share[]): Worker[] | undefined {
   }
 }
 
-function resultOf(worker: Worker): Promise<PartitionResult[]> {
+function awaitWorkerResults(worker: Worker): Promise<PartitionResult[]> {
   return new Promise((resolve, reject) => {
     worker.once('message', resolve);
     worker.once('error', reject);

@@ -59,7 +59,7 @@ function checkFiles(line: CommandLine, { stdout, stderr }: Output): number {
     }
   }
   const [error] = errors.map(({ code, message, at }) => ({ code, message, at }));
-  const outcome = outcomeOf(
+  const outcome = combineFileVerdicts(
     histories.map(({ result }) => result.verdict),
     error !== undefined,
   );
@@ -90,7 +90,7 @@ const exitCodes: Readonly<Record<Outcome | 'internal', number>> = {
 };
 
 /** A violation outranks an unreadable file, which outranks an unknown verdict. */
-function outcomeOf(verdicts: readonly Verdict[], hasUnreadable: boolean): Outcome {
+function combineFileVerdicts(verdicts: readonly Verdict[], hasUnreadable: boolean): Outcome {
   if (verdicts.includes('invalid')) return 'violation';
   if (hasUnreadable) return 'broken';
   return verdicts.includes('unknown') ? 'inconclusive' : 'pass';
@@ -164,19 +164,21 @@ function readCommandLine(args: readonly string[]): CommandLine | 'help' {
     reading: {
       fields: parseFields(values.field ?? []),
       ...(values.operation === undefined ? {} : { operations: Object.fromEntries(values.operation.map(parseOperation)) }),
-      ...(values.format === undefined ? {} : { format: oneOf('--format', values.format, fileFormats) }),
-      ...(values.order === undefined ? {} : { order: oneOf('--order', values.order, ['lines', 'time'] as const) }),
-      ...(values.independent === undefined ? {} : { independent: oneOf('--independent', values.independent, ['yes', 'no']) === 'yes' }),
+      ...(values.format === undefined ? {} : { format: requireChoice('--format', values.format, fileFormats) }),
+      ...(values.order === undefined ? {} : { order: requireChoice('--order', values.order, ['lines', 'time'] as const) }),
+      ...(values.independent === undefined
+        ? {}
+        : { independent: requireChoice('--independent', values.independent, ['yes', 'no']) === 'yes' }),
     },
     skipFields: values['skip-field'] ?? [],
     init: values.init === undefined ? undefined : { value: parseInit(values.init) },
     failedCas:
-      values['failed-cas'] === undefined ? 'by-error' : oneOf('--failed-cas', values['failed-cas'], ['observe', 'ignore'] as const),
-    nil: values.nil === undefined ? undefined : oneOf('--nil', values.nil, ['value', 'nothing'] as const),
+      values['failed-cas'] === undefined ? 'by-error' : requireChoice('--failed-cas', values['failed-cas'], ['observe', 'ignore'] as const),
+    nil: values.nil === undefined ? undefined : requireChoice('--nil', values.nil, ['value', 'nothing'] as const),
     budgetMs: parseBudget(values.budget ?? '60s'),
     memoryBytes: parseMemory(values.memory ?? '1g'),
     minimize: values.minimize ?? false,
-    reporter: oneOf('--reporter', values.reporter ?? 'text', ['text', 'json'] as const),
+    reporter: requireChoice('--reporter', values.reporter ?? 'text', ['text', 'json'] as const),
   };
 }
 
@@ -210,7 +212,7 @@ function parse(args: readonly string[]) {
   }
 }
 
-function oneOf<T extends string>(option: string, value: string, known: readonly T[]): T {
+function requireChoice<T extends string>(option: string, value: string, known: readonly T[]): T {
   const found = known.find((name) => name === value);
   if (found === undefined) throw new InputError('bad-option', `${option}: expected ${known.join(', ')}, got "${value}"`);
   return found;
@@ -277,7 +279,7 @@ interface CheckedFile {
 }
 
 function checkFile(file: string, model: Model, line: CommandLine): CheckedFile {
-  const options = { ...budgetsOf(line), init: line.init?.value, nil: line.nil };
+  const options = { ...commandLineBudgets(line), init: line.init?.value, nil: line.nil };
   const checker: SourceChecker<CheckedFile> = {
     name: model.name,
     vocabulary: objectVocabulary(model, line.model),
@@ -293,7 +295,7 @@ function checkFile(file: string, model: Model, line: CommandLine): CheckedFile {
       const started = performance.now();
       const checked = checkObjectEvents(model, read, options);
       const ms = performance.now() - started;
-      return { ...explained(file, checked, ms), ...minimumOf(line, checked.model, checked.history.events, checked.result, ms) };
+      return { ...explained(file, checked, ms), ...minimizeIfRequested(line, checked.model, checked.history.events, checked.result, ms) };
     },
   };
   return readAndCheck(file, checker, { reading: line.reading, skipFields: line.skipFields });
@@ -317,7 +319,7 @@ function explained(file: string, checked: ParsedCheck<Pick<CheckedFile, 'lines'>
 }
 
 /** The minimum gets the rest of the budget, so the budget limits the total time. */
-function minimumOf(
+function minimizeIfRequested(
   line: CommandLine,
   model: Model,
   events: readonly HistoryEvent[],
@@ -325,11 +327,11 @@ function minimumOf(
   spentMs: number,
 ): { readonly minimum?: Minimum } {
   if (!line.minimize) return {};
-  const minimum = minimize(model, events, { ...budgetsOf(line), timeMs: Math.max(0, line.budgetMs - spentMs), result });
+  const minimum = minimize(model, events, { ...commandLineBudgets(line), timeMs: Math.max(0, line.budgetMs - spentMs), result });
   return minimum === undefined ? {} : { minimum };
 }
 
-function budgetsOf({ budgetMs, memoryBytes }: CommandLine): CheckOptions {
+function commandLineBudgets({ budgetMs, memoryBytes }: CommandLine): CheckOptions {
   return { timeMs: budgetMs, memoryBytes };
 }
 
@@ -356,7 +358,7 @@ const explainedAsDataLimit = 10;
 /** One line for the file, and for an invalid one the reasons below it. */
 function asLines(checked: CheckedFile): string[] {
   const { file, operations, ms, result, explanation, minimum } = checked;
-  const name = nameOf(checked);
+  const name = eventNamer(checked);
   const lines = [`${result.verdict.padEnd(8)} ${file}  ${operations} ${operations === 1 ? 'operation' : 'operations'}, ${ms} ms`];
   if (result.reason !== undefined) lines.push(indented(result.reason));
   const { partitions } = explanation;
@@ -369,7 +371,7 @@ function asLines(checked: CheckedFile): string[] {
   return lines;
 }
 
-function nameOf({ lines }: CheckedFile): NameEvent {
+function eventNamer({ lines }: CheckedFile): NameEvent {
   return nameByLine(lines);
 }
 
@@ -390,7 +392,7 @@ function asJson(outcome: Outcome, histories: readonly CheckedFile[]): object {
         ...(checked.warnings.length === 0 ? {} : { warnings: checked.warnings }),
         hint: checked.hint,
         ...explanationsOf(checked),
-        ...(minimum === undefined ? {} : { minimum: asJsonMinimum(minimum, nameOf(checked)) }),
+        ...(minimum === undefined ? {} : { minimum: asJsonMinimum(minimum, eventNamer(checked)) }),
       };
     }),
   };
@@ -401,7 +403,7 @@ function explanationsOf(checked: CheckedFile) {
   const { partitions } = checked.explanation;
   if (partitions.length === 0) return {};
   const shown = partitions.slice(0, explainedAsDataLimit);
-  const texts = describe({ partitions: shown }, nameOf(checked));
+  const texts = describe({ partitions: shown }, eventNamer(checked));
   return {
     explanations: shown.map((part, i) => ({ ...part, line: checked.lines[part.event], text: texts[i] ?? [] })),
     explanationsOmitted: partitions.length - shown.length,

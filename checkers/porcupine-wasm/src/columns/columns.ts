@@ -125,7 +125,7 @@ function sameBytes(known: Uint8Array | undefined, bytes: Uint8Array, from: numbe
  * Events as objects, each at its own position. The positions of other keys' events stay empty, so that positions are the same as in the
  * columns.
  */
-export function eventsOf(
+export function columnsToEvents(
   columns: Columns,
   keys: 'all' | ReadonlySet<number>,
   eventOf: (event: number) => HistoryEvent = (event) => eventAt(columns, event),

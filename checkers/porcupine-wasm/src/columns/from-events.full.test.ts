@@ -5,7 +5,7 @@ import type { Model } from '../model.ts';
 import { casRegister, kv, register } from '../models/index.ts';
 import { pick, randomFrom } from '../testing/random-number.ts';
 import { severalKeys, uniqueHistory } from '../testing/unique-history.ts';
-import { columnsOf } from './index.ts';
+import { buildPlainColumns } from './index.ts';
 
 /** Enough operations for the events to be converted to columns. */
 const operations = 1_200;
@@ -29,7 +29,7 @@ test.each([
       repeated: key === 0 && i % 3 === 0 ? 0.01 : 0,
       lies: key === 0 ? lies : 0,
     })).map(i % 4 === 0 ? asText : same);
-    expect(columnsOf(model, history)).toBeDefined();
+    expect(buildPlainColumns(model, history)).toBeDefined();
     for (const initial of [model, { ...model, init: 3 } as Model]) {
       const expected = check({ ...byEvents, init: initial.init }, history);
       seen[expected.verdict] += 1;
@@ -41,14 +41,14 @@ test.each([
 
 test('events that columns cannot represent are not converted', () => {
   const history = uniqueHistory(randomFrom(1), { operations, processes: 4, mix: ['read', 'write'], unknown: 0, repeated: 0, lies: 0 });
-  expect(columnsOf(register, history)).toBeDefined();
-  expect(columnsOf(register, history.slice(0, 100))).toBeUndefined();
-  expect(columnsOf({ ...register, partition: () => '' }, history)).toBeUndefined();
-  expect(columnsOf(casRegister, [...history, { process: 0, type: 'invoke', f: 'cas', value: [1, 2] }])).toBeUndefined();
+  expect(buildPlainColumns(register, history)).toBeDefined();
+  expect(buildPlainColumns(register, history.slice(0, 100))).toBeUndefined();
+  expect(buildPlainColumns({ ...register, partition: () => '' }, history)).toBeUndefined();
+  expect(buildPlainColumns(casRegister, [...history, { process: 0, type: 'invoke', f: 'cas', value: [1, 2] }])).toBeUndefined();
   // A negative number is a client's like any other here, and none in columns.
-  expect(columnsOf(register, [...history, { process: -1, type: 'invoke', f: 'read' }])).toBeUndefined();
-  expect(columnsOf(register, [...history, { process: 0.5, type: 'invoke', f: 'read' }])).toBeUndefined();
-  expect(columnsOf(register, [...history, { process: 1e9, type: 'invoke', f: 'read' }])).toBeUndefined();
+  expect(buildPlainColumns(register, [...history, { process: -1, type: 'invoke', f: 'read' }])).toBeUndefined();
+  expect(buildPlainColumns(register, [...history, { process: 0.5, type: 'invoke', f: 'read' }])).toBeUndefined();
+  expect(buildPlainColumns(register, [...history, { process: 1e9, type: 'invoke', f: 'read' }])).toBeUndefined();
 });
 
 test('objects that cannot be converted to numbers are valid values', () => {
@@ -66,7 +66,7 @@ test('the reason names the spent budget as it was given', () => {
     { process: 0, type: 'invoke', f: 'write', value: 1 },
     { process: 0, type: 'ok', f: 'write', value: 1 },
   ]).flat();
-  expect(columnsOf(register, history)).toBeDefined();
+  expect(buildPlainColumns(register, history)).toBeDefined();
   expect(check(register, history, { timeMs: 0.001 }).reason).toMatch(/time budget of 0\.001 ms/);
 });
 

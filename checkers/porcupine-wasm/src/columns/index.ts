@@ -18,7 +18,7 @@ import type { OperationReference } from '../history.ts';
 import { type HistoryEvent, isClients } from '../history.ts';
 import type { Model } from '../model.ts';
 import { withZones, type ZoneMemory, zoneBytes } from '../tier1/zones.ts';
-import { type Columns, eventAt, eventsOf, eventTypes, nothing, PositionsOfKeys, typeInvoke, validate } from './columns.ts';
+import { type Columns, columnsToEvents, eventAt, eventTypes, nothing, PositionsOfKeys, typeInvoke, validate } from './columns.ts';
 import {
   KeyValues,
   layOutKeys,
@@ -62,7 +62,7 @@ export function checkColumns<State>(
     // Either the input is malformed, which `validate` or the pairing of events reports, or only objects can distinguish the values.
     validate(columns);
     if (history === undefined) options.reserve?.(columns.process.length * objectBytes);
-    return checkEvents(model, history ?? eventsOf(columns, 'all'), options, performance.now() - started).partitions;
+    return checkEvents(model, history ?? columnsToEvents(columns, 'all'), options, performance.now() - started).partitions;
   }
   const { undecided, refuted } = decidePlainKeys(columns, surveyed, values, options);
   const eventOf = history === undefined ? undefined : (event: number): HistoryEvent => history[event] as HistoryEvent;
@@ -70,7 +70,8 @@ export function checkColumns<State>(
   if (undecided.size > 0) {
     if (history === undefined)
       options.reserve?.([...undecided].reduce((sum, key) => sum + (surveyed.events[key] as number), 0) * objectBytes);
-    const events = history !== undefined && undecided.size === surveyed.order.length ? history : eventsOf(columns, undecided, eventOf);
+    const events =
+      history !== undefined && undecided.size === surveyed.order.length ? history : columnsToEvents(columns, undecided, eventOf);
     const spentMs = performance.now() - started;
     for (const result of checkEvents(model, events, options, spentMs).partitions) results.set(result.key, result);
   }
@@ -211,7 +212,7 @@ const functionsLimit = 256;
  * needed. Undefined if this is not faster, or if columns cannot represent the history. Other fields of the events are omitted, since they
  * matter only if these columns decide nothing.
  */
-export function columnsOf<State>(model: Model<State>, history: readonly HistoryEvent[]): Columns | undefined {
+export function buildPlainColumns<State>(model: Model<State>, history: readonly HistoryEvent[]): Columns | undefined {
   const { plain } = model;
   if (plain === undefined || model.partition !== undefined || history.length < worthwhileEvents) return undefined;
   const columns = new PlainColumns(history.length);
@@ -301,14 +302,14 @@ class PlainColumns {
 /** The events that the evidence refers to, each at its own position; the others stay empty. `explain` needs no more. */
 export function eventsNamed(columns: Columns, evidence: readonly Evidence[]): HistoryEvent[] {
   const events: HistoryEvent[] = new Array(columns.process.length);
-  for (const { invoke, complete } of evidence.flatMap(operationsOf)) {
+  for (const { invoke, complete } of evidence.flatMap(referencedOperations)) {
     events[invoke] = eventAt(columns, invoke);
     if (complete !== null) events[complete] = eventAt(columns, complete);
   }
   return events;
 }
 
-function operationsOf({ operation, order, states, open, contradiction }: Evidence): OperationReference[] {
+function referencedOperations({ operation, order, states, open, contradiction }: Evidence): OperationReference[] {
   const changes = states.flatMap(({ lastChange }) => (lastChange === null ? [] : [lastChange]));
   return [operation, ...order, ...changes, ...open, ...(contradiction?.operations ?? [])];
 }

@@ -66,12 +66,12 @@ export function survey<State>(model: Model<State>, columns: Columns): Survey | u
 function codesOf<State>(model: Model<State>, functions: readonly string[]): Uint8Array {
   const codes = new Uint8Array(256).fill(codeNone);
   functions.forEach((name, position) => {
-    codes[position] = codeOf(model, name);
+    codes[position] = plainOperationCode(model, name);
   });
   return codes;
 }
 
-function codeOf<State>({ plain }: Model<State>, name: string): number {
+function plainOperationCode<State>({ plain }: Model<State>, name: string): number {
   const kind = plain !== undefined && Object.hasOwn(plain, name) ? plain[name] : undefined;
   return kind === undefined ? 0 : kind === 'read' ? codeRead : codeWrite;
 }
@@ -117,7 +117,7 @@ export function numberValues(columns: Columns, init: unknown): NumberedValues | 
   if (initial === undefined) return undefined;
   const { value, values } = columns;
   const nullNumber = (init ?? null) === null ? 0 : 1;
-  const { least, most, areIntegers } = value instanceof Int32Array ? rangeOfIntegers(value) : rangeOf(value);
+  const { least, most, areIntegers } = value instanceof Int32Array ? rangeOfIntegers(value) : measureValueRange(value);
   if (values !== undefined && least <= most && (!areIntegers || least < 0 || most >= values.length)) return undefined;
   if (least > most) return { count: reserved, numberOf: () => nullNumber };
   if (areIntegers && most - least <= spreadLimit * value.length) {
@@ -149,7 +149,7 @@ function rangeOfIntegers(value: Int32Array): Range {
   return { least, most, areIntegers: true };
 }
 
-function rangeOf(value: Float64Array): Range {
+function measureValueRange(value: Float64Array): Range {
   let least = Number.POSITIVE_INFINITY;
   let most = Number.NEGATIVE_INFINITY;
   let areIntegers = true;

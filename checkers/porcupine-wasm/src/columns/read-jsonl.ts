@@ -29,7 +29,7 @@ import {
   missingField,
   roleOf,
 } from '../formats/fields.ts';
-import { pairOf } from '../formats/independent.ts';
+import { splitKeyAndValue } from '../formats/independent.ts';
 import type { ParsedEvent } from '../formats/index.ts';
 import { needsValue } from '../formats/operations.ts';
 import { hasOnlySmallSteps } from '../formats/times.ts';
@@ -285,7 +285,7 @@ export class ColumnReader {
     const isText = typeof (error ?? '') === 'string';
     const record = isText || !this.isEdn ? given : { ...given, error: JSON.stringify(mustBeShallow(error, 'error', unit)) };
     if (!this.scanner.hasPairs || typeof process !== 'number') return record;
-    const [name, item = null] = pairOf({ f: String(f), value }) ?? [];
+    const [name, item = null] = splitKeyAndValue({ f: String(f), value }) ?? [];
     if (key === undefined && name === undefined && (type === 'fail' || type === 'info')) return record;
     if (key !== undefined || (typeof name !== 'string' && !Number.isSafeInteger(name)))
       throw errorAtField(unit, 'value', 'not-a-tuple', 'expected a pair [key value] with a string or an integer as its key');

@@ -2,7 +2,7 @@ import { nothing, StringTable, typeFail, typeOk } from './columns.ts';
 
 /** Known fields, by number; the values of other fields are skipped. */
 const fieldNames = ['process', 'type', 'f', 'key', 'value', 'time', 'index', 'error', 'seen', 'node'];
-const fields = fieldNames.map((name) => ({ bytes: new TextEncoder().encode(name), hash: hashOf(name) }));
+const fields = fieldNames.map((name) => ({ bytes: new TextEncoder().encode(name), hash: hashWord(name) }));
 const fieldProcess = 0;
 const fieldType = 1;
 const fieldF = 2;
@@ -13,7 +13,7 @@ const fieldIndex = 6;
 const fieldError = 7;
 const fieldSeen = 8;
 const fieldNode = 9;
-const typeWords = ['invoke', 'ok', 'fail', 'info'].map((name) => ({ bytes: new TextEncoder().encode(name), hash: hashOf(name) }));
+const typeWords = ['invoke', 'ok', 'fail', 'info'].map((name) => ({ bytes: new TextEncoder().encode(name), hash: hashWord(name) }));
 
 const quote = 34;
 const comma = 44;
@@ -250,7 +250,7 @@ function sameWord(word: Uint8Array, bytes: Uint8Array, start: number, end: numbe
   return true;
 }
 
-function hashOf(word: string): number {
+function hashWord(word: string): number {
   let hash = 0;
   for (let i = 0; i < word.length; i += 1) hash = (Math.imul(hash, 31) + word.charCodeAt(i)) | 0;
   return hash;

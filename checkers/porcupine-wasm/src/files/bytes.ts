@@ -29,21 +29,21 @@ const storeFiles = ['history.edn', 'history.json', 'history.txt', 'jepsen.log'];
 
 /** The history in the folder of a Jepsen test, or in the `latest` test of a store. Undefined for any other path. */
 export function historyInStore(folder: string): string | undefined {
-  if (folder === '-' || statsOf(folder)?.isDirectory() !== true) return undefined;
+  if (folder === '-' || tryStat(folder)?.isDirectory() !== true) return undefined;
   const paths = ['', 'latest'].flatMap((test) =>
     storeFiles.flatMap((name) => [join(folder, test, name), join(folder, test, `${name}.gz`)]),
   );
-  return paths.find((path) => statsOf(path)?.isFile());
+  return paths.find((path) => tryStat(path)?.isFile());
 }
 
 /** Zero for anything but a regular file. */
-export function sizeOf(path: string): number {
-  const stats = statsOf(path);
+export function regularFileBytes(path: string): number {
+  const stats = tryStat(path);
   return stats?.isFile() === true ? stats.size : 0;
 }
 
 /** Undefined on any error: opening the file reports it. Not exported, so that the package's types do not need those of Node. */
-function statsOf(path: string): Stats | undefined {
+function tryStat(path: string): Stats | undefined {
   try {
     return statSync(path);
   } catch {
@@ -52,11 +52,11 @@ function statsOf(path: string): Stats | undefined {
 }
 
 /** The text of a file in pieces. Invalid bytes are refused, because replacing them could make two different values equal. */
-export function* textOf(path: string, pieceBytes: number = chunkBytes): Generator<string> {
+export function* readTextChunks(path: string, pieceBytes: number = chunkBytes): Generator<string> {
   let decoder: TextDecoder | undefined;
   let endsLinesWithCr: boolean | undefined;
   let isAllAscii = true;
-  for (const chunk of unpacked(bytesOf(path, pieceBytes))) {
+  for (const chunk of unpacked(readByteChunks(path, pieceBytes))) {
     decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
     // ASCII needs no decoding. The decoder gets all pieces from the first other one on, because a character may span two.
     isAllAscii &&= decoder.encoding === 'utf-8' && isAscii(chunk);
@@ -70,7 +70,7 @@ export function* textOf(path: string, pieceBytes: number = chunkBytes): Generato
 }
 
 /** The bytes of a file, or of standard input for `-`. Each piece but the last is full, and is valid until the next one is read. */
-export function* bytesOf(path: string, pieceBytes: number = chunkBytes): Generator<Uint8Array> {
+export function* readByteChunks(path: string, pieceBytes: number = chunkBytes): Generator<Uint8Array> {
   let descriptor = 0;
   try {
     if (path !== '-') descriptor = openSync(path, 'r');

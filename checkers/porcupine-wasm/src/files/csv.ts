@@ -3,7 +3,7 @@ import { asJson, Edn } from '../formats/edn.ts';
 import { mustFit, ParseError, type Unit } from '../formats/event.ts';
 import { type FieldMap, type Fields, listed, plainName, type Role, roleOf, roles } from '../formats/fields.ts';
 import { parseExactJson } from '../formats/json.ts';
-import { typeOf } from '../formats/operations.ts';
+import { normalizeEventType } from '../formats/operations.ts';
 import { type RecordedHistory, type RecordOptions, RecordReader } from '../formats/records.ts';
 import { loadModule } from './bytes.ts';
 import { allAsText, asSpelled, Numerals, type Typed } from './numerals.ts';
@@ -109,7 +109,7 @@ class Table {
     this.unnamed = this.names.flatMap((name, i) => (name === '' ? [i] : []));
     this.roles = this.names.map((name) => roleIn(fields, name));
     const named = names.filter((name) => name !== '');
-    if (named.some((name) => typeOf(name) === 'invoke') && named.some((name) => /^\d+$/.test(name)))
+    if (named.some((name) => normalizeEventType(name) === 'invoke') && named.some((name) => /^\d+$/.test(name)))
       throw new ParseError('malformed-csv', `expected a header row such as process,type,f,key,value, got ${listed(named)}`, line, 1);
     if (new Set(named).size < named.length)
       throw new ParseError('malformed-csv', `expected a header row with different column names, got ${listed(named)}`, line, 1);
@@ -147,7 +147,7 @@ class Table {
 function exportedRecord(cell: (name: string) => string): Fields {
   const text = (name: string): string | undefined => cell(name).replace(/^'/, '') || undefined;
   const json = (name: string): unknown => (cell(name).trim() === '' ? undefined : valueIn(cell(name).trim()));
-  const type = typeOf(cell('outcome'));
+  const type = normalizeEventType(cell('outcome'));
   return {
     call: json('invokeindex'),
     return: json('completeindex'),

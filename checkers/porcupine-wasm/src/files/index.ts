@@ -6,13 +6,21 @@ import { type ColumnHistory, longFileBytes, readLongFile } from '../columns/inde
 import { type FormatName, formats, HistoryReader } from '../formats/index.ts';
 import { formatOf } from '../formats/reader.ts';
 import type { RecordedHistory, RecordOptions } from '../formats/records.ts';
-import { bytesOf, FileError, historyInStore, mustHaveMemory, sizeOf, textOf, wholeFileLimitBytes } from './bytes.ts';
+import {
+  FileError,
+  historyInStore,
+  mustHaveMemory,
+  readByteChunks,
+  readTextChunks,
+  regularFileBytes,
+  wholeFileLimitBytes,
+} from './bytes.ts';
 import { findHeader, readCsv } from './csv.ts';
 import { openLongEdn, readEdnColumns } from './long-edn.ts';
 
 export { freeMemoryBytes, mustFitMemory, OutOfMemory, withMemoryLimit } from './memory-limit.ts';
 export { type StreamedHistory, streamEvents, streamPlainLines } from './plain-lines.ts';
-export { FileError, historyInStore, textOf };
+export { FileError, historyInStore, readTextChunks };
 
 export type FileFormat = FormatName | 'csv';
 export const fileFormats: readonly FileFormat[] = [...formats, 'csv'];
@@ -31,7 +39,7 @@ export function readHistoryFile(path: string, { format, ...options }: FileOption
   let isTable = format === undefined ? undefined : format === 'csv';
   let table = '';
   let pieces = 0;
-  for (const text of textOf(historyInStore(path) ?? path)) {
+  for (const text of readTextChunks(historyInStore(path) ?? path)) {
     isTable ??= formatOf(text) === undefined && findHeader(text, options.fields) !== undefined;
     pieces += 1;
     if (pieces > 2) mustHaveMemory();
@@ -59,5 +67,5 @@ export function longFileChunks(
   { format = 'jsonl', fields = {}, order, independent }: FileOptions = {},
 ): Iterable<Uint8Array> {
   if (path === '-' || format !== 'jsonl' || Object.keys(fields).length > 0 || order === 'time' || independent === true) return [];
-  return sizeOf(path) >= longFileBytes ? bytesOf(path) : [];
+  return regularFileBytes(path) >= longFileBytes ? readByteChunks(path) : [];
 }

@@ -9,7 +9,7 @@ import { parseEdnRecord } from '../formats/jepsen-log.ts';
 import { formatOf } from '../formats/reader.ts';
 import type { RecordOptions } from '../formats/records.ts';
 import type { ParsedEvent } from '../history.ts';
-import { mustHaveMemory, sizeOf, textOf } from './bytes.ts';
+import { mustHaveMemory, readTextChunks, regularFileBytes } from './bytes.ts';
 
 /** The file needs the reader that knows every form, and that reports errors. */
 export class NotPlain extends Error {}
@@ -24,9 +24,9 @@ const piecesAtOnce = 256;
 
 /** Undefined if the file is shorter than `leastBytes` or no EDN, or if the options need `readHistoryFile`. */
 export function openLongEdn(path: string, options: RecordOptions & { readonly format?: string }, leastBytes: number): LongEdn | undefined {
-  if (path === '-' || Object.keys(options.fields ?? {}).length > 0 || options.order === 'time' || sizeOf(path) < leastBytes)
+  if (path === '-' || Object.keys(options.fields ?? {}).length > 0 || options.order === 'time' || regularFileBytes(path) < leastBytes)
     return undefined;
-  const [start = ''] = textOf(path);
+  const [start = ''] = readTextChunks(path);
   const format = options.format ?? formatOf(start);
   if (format !== 'jepsen-edn' && format !== 'porcupine-kv') return undefined;
   return new LongEdn(path, format === 'jepsen-edn' ? 'jepsen' : 'porcupine', start);
@@ -66,7 +66,7 @@ export class LongEdn {
       take(buffer, translator.length, unit.line, translator.setPlace);
     };
     let deferred = '';
-    for (const text of textOf(this.path, pieceBytes)) {
+    for (const text of readTextChunks(this.path, pieceBytes)) {
       pieces += 1;
       if (pieces % piecesAtOnce === 0) mustHaveMemory();
       deferred += text;

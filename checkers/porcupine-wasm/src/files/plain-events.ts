@@ -5,11 +5,11 @@
 import { isRefusable, mayReportFailure, reportsFailure } from '../formats/answers.ts';
 import { asEvent, KeyKinds, pairsWarning, TimeOrder, unitAt } from '../formats/event.ts';
 import { type Fields, isFields, isStandardName, isSuccessFlag, mayBeResult, mayBeTime, type Role, roleOf } from '../formats/fields.ts';
-import { decidingEvents, isIndependent, pairOf } from '../formats/independent.ts';
+import { decidingEvents, isIndependent, splitKeyAndValue } from '../formats/independent.ts';
 import { KeyFields } from '../formats/key-fields.ts';
-import { needsValue, wordOf } from '../formats/operations.ts';
+import { needsValue, normalizeWord } from '../formats/operations.ts';
 import type { Origin, RecordOptions } from '../formats/records.ts';
-import { hasOnlySmallSteps, type Time, timeOf } from '../formats/times.ts';
+import { hasOnlySmallSteps, parseEventTime, type Time } from '../formats/times.ts';
 import type { ParsedEvent } from '../history.ts';
 import type { EventFields } from './line-parser.ts';
 import { NotPlain } from './long-edn.ts';
@@ -70,7 +70,7 @@ export class PlainEvents {
     this.hasIndexes &&= index !== undefined;
     // The other reader numbers the events itself if an order is given.
     if (this.options.order !== undefined) event.index = undefined;
-    const exactTime = timeOf(time);
+    const exactTime = parseEventTime(time);
     this.timeOrder.addField(time, line, exactTime);
     this.times.push(exactTime);
     this.processes.push(typeof process === 'number' ? process : -1);
@@ -151,7 +151,7 @@ export class PlainEvents {
     if (event.value === undefined && (type === 'invoke' || type === 'ok') && (this.hasPairs === true || needsValue(type, f)))
       throw new NotPlain();
     if (this.hasPairs === true) {
-      const pair = pairOf(event as ParsedEvent);
+      const pair = splitKeyAndValue(event as ParsedEvent);
       if (pair === undefined && (type === 'invoke' || type === 'ok')) throw new NotPlain();
       if (pair !== undefined) {
         event.key = this.keys.nameOf(pair[0], unitAt(line), 'value');
@@ -177,7 +177,7 @@ export class PlainEvents {
   }
 
   private operationOf(f: unknown): { readonly isRead: boolean; readonly isRefusable: boolean } {
-    if (this.options.isBuiltIn === true && wordOf(f) !== f) throw new NotPlain();
+    if (this.options.isBuiltIn === true && normalizeWord(f) !== f) throw new NotPlain();
     const operation = { isRead: needsValue('ok', f), isRefusable: isRefusable(f) };
     if (this.operations.size < namesLimit) this.operations.set(f, operation);
     return operation;

@@ -4,7 +4,7 @@ import { mustFit, ParseError, tornEnd, tornLine } from '../formats/event.ts';
 import { parseExactJson } from '../formats/json.ts';
 import type { RecordOptions } from '../formats/records.ts';
 import type { ParsedEvent } from '../history.ts';
-import { bytesOf, mustHaveMemory, sizeOf, textOf } from './bytes.ts';
+import { mustHaveMemory, readByteChunks, readTextChunks, regularFileBytes } from './bytes.ts';
 import { LineParser } from './line-parser.ts';
 import { type LongEdn, NotPlain, openLongEdn } from './long-edn.ts';
 import { PlainEvents } from './plain-events.ts';
@@ -34,7 +34,7 @@ export function streamEvents(
   take: (event: ParsedEvent, line: number | undefined) => void,
 ): StreamedHistory | undefined {
   const { format = 'jsonl', fields = {}, order } = options;
-  if (path === '-' || Object.keys(fields).length > 0 || order === 'time' || sizeOf(path) < streamedFileBytes) return undefined;
+  if (path === '-' || Object.keys(fields).length > 0 || order === 'time' || regularFileBytes(path) < streamedFileBytes) return undefined;
   const edn = openLongEdn(path, options, streamedFileBytes);
   if (edn === undefined && format !== 'jsonl') return undefined;
   const events = new PlainEvents(options, edn?.origin ?? 'other', edn?.hasLines === false ? (event) => take(event, undefined) : take);
@@ -119,9 +119,9 @@ function* wholeLines(path: string, nextLine: () => number): Generator<{ readonly
 
 /** A file that begins with `{"` and has a newline is neither compressed nor in UTF-16, so its bytes need no decoding. */
 function* utf8Of(path: string): Generator<Uint8Array> {
-  const [start] = bytesOf(path);
-  if (start?.[0] === 0x7b && start[1] === 0x22 && start.includes(newline)) yield* bytesOf(path);
-  else for (const text of textOf(path)) yield Buffer.from(text);
+  const [start] = readByteChunks(path);
+  if (start?.[0] === 0x7b && start[1] === 0x22 && start.includes(newline)) yield* readByteChunks(path);
+  else for (const text of readTextChunks(path)) yield Buffer.from(text);
 }
 
 const decoder = new TextDecoder('utf-8', { fatal: true });

@@ -266,7 +266,7 @@ export class EdnToJson {
       const code = text.charCodeAt(at);
       if (code < 0x20) return -1;
       if (code < 0x80) bytes[out++] = code;
-      else for (const byte of bytesOf(code)) bytes[out++] = byte;
+      else for (const byte of encodeUtf8Character(code)) bytes[out++] = byte;
       if (code === 0x22) {
         this.length = out;
         return at + 1;
@@ -289,7 +289,7 @@ function endOfNumber(text: string, from: number): number {
 }
 
 /** A character beyond ASCII in UTF-8. Half of a surrogate pair has no such form, and becomes an escape. */
-function bytesOf(code: number): number[] {
+function encodeUtf8Character(code: number): number[] {
   if (code < 0x800) return [0xc0 | (code >> 6), 0x80 | (code & 63)];
   if (code < 0xd800 || code > 0xdfff) return [0xe0 | (code >> 12), 0x80 | ((code >> 6) & 63), 0x80 | (code & 63)];
   return [...`\\u${code.toString(16)}`].map((character) => character.charCodeAt(0));

@@ -1,6 +1,6 @@
 import { canonical } from '../canonical.ts';
 import type { ParsedEvent } from '../history.ts';
-import { beforeAll, type Time, timeOf } from './times.ts';
+import { beforeAll, parseEventTime, type Time } from './times.ts';
 
 const types = ['invoke', 'ok', 'fail', 'info'] as const;
 
@@ -247,7 +247,7 @@ export class TimeOrder {
   private firstLine = 0;
 
   /** Adds the `time` field of a record, whatever it holds. */
-  addField(field: unknown, line: number, time: Time | undefined = timeOf(field)): void {
+  addField(field: unknown, line: number, time: Time | undefined = parseEventTime(field)): void {
     if (time !== undefined) this.add(time, line);
     else if (field && typeof field !== 'number') this.addUnreadable(excerpt(field), line);
   }

@@ -18,7 +18,7 @@ export function splitIndependent(history: Located, independent: boolean | undefi
   const kinds = new KeyKinds();
   return events.map((event, i) => {
     if (typeof event.process !== 'number') return event;
-    const pair = pairOf(event);
+    const pair = splitKeyAndValue(event);
     if (pair !== undefined) return { ...event, key: kinds.nameOf(pair[0], unitAt(lines[i]), 'value'), value: pair[1] ?? null };
     // An operation belongs to the key of its call, and the value of a failure or of an unknown outcome carries no information.
     if (event.type === 'fail' || event.type === 'info') return event;
@@ -40,7 +40,7 @@ export function isIndependent(events: readonly ParsedEvent[], isJepsen: boolean)
   for (const event of events) {
     if (typeof event.process !== 'number' || event.type !== 'invoke') continue;
     if (event.key !== undefined) return false;
-    const [key = null, value] = pairOf(event) ?? [];
+    const [key = null, value] = splitKeyAndValue(event) ?? [];
     if (needsValue('ok', event.f) && (value === null || event.value === null)) return key !== null;
     const isKeyed = typeof key !== 'object' && (event.f !== 'cas' || isPair(value));
     if (event.f === 'txn') return isKeyed && Array.isArray(value);
@@ -51,7 +51,7 @@ export function isIndependent(events: readonly ParsedEvent[], isJepsen: boolean)
 }
 
 /** A cas may be flat: `[key old new]`. */
-export function pairOf({ f, value }: Pick<ParsedEvent, 'f' | 'value'>): readonly [unknown, unknown] | undefined {
+export function splitKeyAndValue({ f, value }: Pick<ParsedEvent, 'f' | 'value'>): readonly [unknown, unknown] | undefined {
   if (f === 'cas' && Array.isArray(value) && value.length === 3) return [value[0], value.slice(1)];
   return isPair(value) ? value : undefined;
 }

@@ -67,14 +67,14 @@ export class JepsenLog {
     }
     this.hasOperation = true;
     const at = unit.text.length - rest.length;
-    return type === 'fail' || type === 'info' ? failureOf(event, unit, at) : answerOf(event, unit, at);
+    return type === 'fail' || type === 'info' ? parseFailedEvent(event, unit, at) : parseEventValue(event, unit, at);
   }
 }
 
 type Head = Pick<ParsedEvent, 'process' | 'type' | 'f'>;
 
 /** Reads the value of a call or an answer. Only an answer may have more text, after a tab: an error that happened nevertheless. */
-function answerOf(event: Head, unit: Unit, at: number): Fields {
+function parseEventValue(event: Head, unit: Unit, at: number): Fields {
   const found = new Edn(unit, at).first();
   const more = found === undefined ? '' : unit.text.slice(found.end);
   if (more.trim() !== '' && (event.type === 'invoke' || !more.startsWith('\t')))
@@ -84,7 +84,7 @@ function answerOf(event: Head, unit: Unit, at: number): Fields {
 }
 
 /** Jepsen prints errors without quotes, so any text may follow the value. */
-function failureOf(event: Head, unit: Unit, at: number): Fields {
+function parseFailedEvent(event: Head, unit: Unit, at: number): Fields {
   const rest = unit.text.slice(at).trim();
   const found = firstIn(unit, at);
   if (found === undefined) return { ...event, value: null, ...(rest === '' ? {} : { error: rest }) };

@@ -3,7 +3,7 @@ import { isError } from './answers.ts';
 import { errorAt, excerpt, type Unit } from './event.ts';
 import { type FieldMapper, isFields, isSuccessFlag, listed, type Mapped, missingField, plainName } from './fields.ts';
 import { typeNames, words } from './spellings.ts';
-import { timeOf } from './times.ts';
+import { parseEventTime } from './times.ts';
 
 const withArgument: ReadonlySet<unknown> = new Set([
   'write',
@@ -30,7 +30,7 @@ export function hasAnswer(f: string): boolean {
 }
 
 /** A name as people type it (`READ`, `:read`), in its standard spelling. */
-export function wordOf(name: unknown): unknown {
+export function normalizeWord(name: unknown): unknown {
   return typeof name === 'string' ? name.trim().replace(/^:/, '').toLowerCase() : name;
 }
 
@@ -39,12 +39,12 @@ const typeWords: ReadonlyMap<unknown, string> = new Map(
 );
 
 /** The standard name of an event type; an unknown one is returned as it is. */
-export function typeOf(type: unknown): unknown {
-  return typeWords.get(type) ?? typeWords.get(wordOf(type)) ?? type;
+export function normalizeEventType(type: unknown): unknown {
+  return typeWords.get(type) ?? typeWords.get(normalizeWord(type)) ?? type;
 }
 
 export function isOperationRecord({ fields }: Mapped): boolean {
-  return (fields.call !== undefined || fields.return !== undefined) && typeOf(fields.type) !== 'invoke';
+  return (fields.call !== undefined || fields.return !== undefined) && normalizeEventType(fields.type) !== 'invoke';
 }
 
 /** The invocation and the completion of an operation record. An operation without a return time has an unknown outcome. */
@@ -54,18 +54,18 @@ export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Uni
   if (call === undefined) throw missingField('call', 'the call time of the operation', record, unit);
   const hasReturned = returned !== undefined && returned !== null && returned !== -1 && !isNever(returned);
   // Go and JavaScript write an error object as `{}`.
-  const hasError = isFields(error) || isError(wordOf(error));
-  const outcome = typeOf(type ?? (hasReturned && !hasError ? 'ok' : 'info'));
+  const hasError = isFields(error) || isError(normalizeWord(error));
+  const outcome = normalizeEventType(type ?? (hasReturned && !hasError ? 'ok' : 'info'));
   const isKnown = outcome === 'ok' || outcome === 'fail';
   if (!hasReturned && (outcome === 'ok' || (returned === undefined && type === undefined && (output ?? '') !== '')))
     throw missingField('return', 'the return time of an operation that has a result', record, unit);
-  const from = timeOf(call);
-  const to = timeOf(hasReturned && isKnown ? returned : call);
+  const from = parseEventTime(call);
+  const to = parseEventTime(hasReturned && isKnown ? returned : call);
   if (from === undefined || to === undefined || to < from) {
     const expected = 'expected a call time and a return time that is not before it, as plain numbers or in ISO 8601';
     throw errorAt(unit, 0, 'bad-time', `${expected}, got ${excerpt(call)} and ${excerpt(returned)}`);
   }
-  const isRead = withResult.has(wordOf(common.f));
+  const isRead = withResult.has(normalizeWord(common.f));
   // A column called `result` may hold the outcome. A read without another field for its value may have read such a word.
   const says = (word: RegExp): boolean => typeof output === 'string' && word.test(output);
   const isBad = says(words.failure) || says(words.unknown);
@@ -74,7 +74,7 @@ export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Uni
     throw missingField('type', `the outcome ok, fail or info for an operation with the result ${excerpt(output)}`, record, unit);
   // An empty cell of a table is null, and must not hide the value in another column.
   const argument = isRead ? input : firstGiven(input, value);
-  const result = firstGiven(output, isRead || wordOf(common.f) === 'acquire' ? value : output === undefined ? argument : null);
+  const result = firstGiven(output, isRead || normalizeWord(common.f) === 'acquire' ? value : output === undefined ? argument : null);
   const completion = { type: outcome, value: outcome === 'ok' ? result : argument, time: hasReturned && isKnown ? returned : call };
   return [
     { record, others, fields: { ...common, type: 'invoke', value: argument, time: call } },
@@ -85,7 +85,7 @@ export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Uni
 /** Porcupine's users give an operation that timed out the largest integer of their language as its return time, or infinity. */
 function isNever(returned: unknown): boolean {
   if (typeof returned === 'string' && /^\+?inf(?:inity)?$/i.test(returned)) return true;
-  const time = Number(timeOf(returned));
+  const time = Number(parseEventTime(returned));
   return [Number.MAX_SAFE_INTEGER, 2 ** 63, 2 ** 64].includes(time) || time >= Number.MAX_VALUE;
 }
 
@@ -112,14 +112,14 @@ function flattened(mapped: Mapped, mapper: FieldMapper, unit: Unit): Mapped {
   const f = request.fields.f ?? request.fields.type;
   const given = request.fields.value === undefined ? request.fields.input : request.fields.value;
   const result = response.fields.value === undefined ? response.fields.output : response.fields.value;
-  const isRead = withResult.has(wordOf(f));
+  const isRead = withResult.has(normalizeWord(f));
   const fields = {
     ...outer,
     f,
     key: request.fields.key ?? outer.key,
     // Go writes the zero value into the fields that an operation does not use.
     input: isRead && !given ? null : given,
-    output: withArgument.has(wordOf(f)) && (result === '' || result === 0) ? undefined : result,
+    output: withArgument.has(normalizeWord(f)) && (result === '' || result === 0) ? undefined : result,
     error: response.fields.error ?? outer.error,
     type: unknown !== undefined && response.record[unknown] === true ? 'info' : (response.fields.type ?? outer.type),
   };
@@ -128,5 +128,5 @@ function flattened(mapped: Mapped, mapper: FieldMapper, unit: Unit): Mapped {
 }
 
 function isWriteName(f: unknown): boolean {
-  return wordOf(f) === 'write' || wordOf(f) === 'put';
+  return normalizeWord(f) === 'write' || normalizeWord(f) === 'put';
 }

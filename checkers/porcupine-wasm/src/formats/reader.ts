@@ -23,7 +23,7 @@ interface FormatParser {
 }
 
 /** The parser for a text of this format that begins with `text`. */
-function parserOf(format: FormatName, text: string): FormatParser {
+function createFormatParser(format: FormatName, text: string): FormatParser {
   // The same number of characters as for detecting the format, however the text is split into pieces.
   const start = text.trimStart().slice(0, detectCharacters);
   switch (format) {
@@ -110,7 +110,7 @@ export class HistoryReader {
     const text = this.start.replace(/^\ufeff/, '');
     this.start = '';
     const format = this.options.format ?? detect(text);
-    this.reading = { format, parser: parserOf(format, text), records: new RecordReader(this.options, origins[format]) };
+    this.reading = { format, parser: createFormatParser(format, text), records: new RecordReader(this.options, origins[format]) };
     this.read(text);
     return this.reading;
   }

@@ -37,8 +37,8 @@ import {
 import { asWritten, isData, mustBeData } from './in-memory.ts';
 import { splitIndependent } from './independent.ts';
 import { KeyFields, triedFieldsLimit } from './key-fields.ts';
-import { eventsOfOperation, hasAnswer, isNested, isOperationRecord, needsValue, typeOf, wordOf } from './operations.ts';
-import { contradictingTimes, hasOnlySmallSteps, type Located, sortByTime, type Time, timeOf } from './times.ts';
+import { eventsOfOperation, hasAnswer, isNested, isOperationRecord, needsValue, normalizeEventType, normalizeWord } from './operations.ts';
+import { contradictingTimes, hasOnlySmallSteps, type Located, parseEventTime, sortByTime, type Time } from './times.ts';
 
 export interface RecordOptions {
   /** Whether values are pairs `[key value]`, as in Jepsen's `independent` tests. Default: detected from the first calls. */
@@ -173,7 +173,8 @@ export class RecordReader {
     if (this.first === undefined && !isFault) {
       this.first = mapped;
       this.hasOperationRecords = isOperationRecord(mapped);
-      if (this.options.mayLackInvocations === true && !this.hasOperationRecords && typeOf(type) !== 'invoke') this.firstCompletion = unit;
+      if (this.options.mayLackInvocations === true && !this.hasOperationRecords && normalizeEventType(type) !== 'invoke')
+        this.firstCompletion = unit;
     }
     if (isFault ? !isOperationRecord(mapped) : !this.hasOperationRecords) this.addEvent(mapped, isFault, unit);
     else if (!isFault) for (const event of eventsOfOperation(mapped, this.nestedMapper, unit)) this.addEvent(event, false, unit);
@@ -262,10 +263,10 @@ export class RecordReader {
     if (typeof fields.f === 'number' && this.hasOperationRecords) throw errorAt(unit, 0, 'bad-field', numberedOperation(fields.f));
     for (const name of others) if (name !== '__proto__' && !isStandardName(name)) event[name] = record[name];
     const { key, node, error, time } = fields;
-    event['type'] = typeOf(fields.type);
+    event['type'] = normalizeEventType(fields.type);
     if (!isFault) {
       event['process'] = this.clients.numberOf(event['process']);
-      if (this.isBuiltIn && !needsValue('ok', fields.f) && !needsValue('invoke', fields.f)) event['f'] = wordOf(fields.f);
+      if (this.isBuiltIn && !needsValue('ok', fields.f) && !needsValue('invoke', fields.f)) event['f'] = normalizeWord(fields.f);
       if (this.isBuiltIn && event['type'] === 'ok' && isRefusable(event['f'])) this.mustAgreeWithOk(mapped, unit);
       if (fields !== record || fields.value === undefined) event['value'] = this.valueOf(mapped, event['type'], event['f'], unit);
     }
@@ -273,7 +274,7 @@ export class RecordReader {
     if (key !== undefined && key !== null) event['key'] = this.keys.nameOf(mustBeShallow(key, 'key', unit), unit, 'key');
     if (typeof (node ?? '') !== 'string') event['node'] = JSON.stringify(mustBeShallow(node, 'node', unit));
     if (typeof (error ?? '') !== 'string') event['error'] = JSON.stringify(mustBeShallow(error, 'error', unit));
-    const exactTime = timeOf(time);
+    const exactTime = parseEventTime(time);
     if (typeof time === 'string' && exactTime !== undefined && time.endsWith('n')) event['time'] = Number(exactTime);
     // Each of several joined logs counts from 0, and a program's array is its own order.
     if (this.options.order !== undefined || this.origin === 'memory') delete event['index'];
@@ -449,7 +450,7 @@ class ClientNumbers {
   /** Jepsen gives all events of a nemesis the type `info`; a client's first event is an invocation. */
   isNemesis(process: unknown, type: unknown): boolean {
     if (typeof process !== 'string' || this.numbers.has(process) || /^\d+$/.test(process)) return false;
-    return /nemesis/i.test(process) || typeOf(type) === 'info';
+    return /nemesis/i.test(process) || normalizeEventType(type) === 'info';
   }
 
   /** A value that is neither a name nor a number is returned unchanged, for `asEvent` to refuse. */

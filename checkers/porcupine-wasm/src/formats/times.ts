@@ -19,11 +19,11 @@ const timeSuffix = /\[[\w/+-]+\]$| m=[+-][\d.]+$/;
  * Reads a number, also as text, or an ISO 8601 time, which is UTC unless it has an offset. A monotonic clock may be negative, but -1 stands
  * for no time. Undefined for anything else.
  */
-export function timeOf(value: unknown): Time | undefined {
+export function parseEventTime(value: unknown): Time | undefined {
   if (typeof value === 'number') return value === -1 || Number.isNaN(value) ? undefined : value;
   if (typeof value !== 'string' || value.length > 80) return undefined;
   if (/^-?\d{16,}n?$/.test(value)) return BigInt(value.replace('n', ''));
-  if (/^-?\d+(?:\.\d+)?$/.test(value)) return timeOf(Number(value));
+  if (/^-?\d+(?:\.\d+)?$/.test(value)) return parseEventTime(Number(value));
   const parts = /[:T]/.test(value) ? isoTime.exec(value.replace(timeSuffix, '')) : null;
   if (parts === null) return undefined;
   const [, year = '1970', month = '01', day = '01', hour, minute, second = '00', fraction = '', hours = '+00', minutes = '00'] = parts;
@@ -36,7 +36,7 @@ export function timeOf(value: unknown): Time | undefined {
  * client, which tells them from durations.
  */
 export function contradictingTimes(events: readonly ParsedEvent[], field: string): (Time | undefined)[] | undefined {
-  const times = events.map((event) => timeOf((event as object as Record<string, unknown>)[field]));
+  const times = events.map((event) => parseEventTime((event as object as Record<string, unknown>)[field]));
   const lastOf = new Map<number, Time>();
   let latest: Time = beforeAll;
   let decreases = false;

@@ -42,7 +42,7 @@ export function cutOut<State>(proof: Proof<State>, pieces: readonly Piece[]): re
 
 function cutOnce<State>(proof: Proof<State>, pieces: readonly Piece[], length: number): readonly Piece[] | undefined {
   const timeline = new Timeline(proof.model, pieces);
-  const positions = [...new Set(momentsOf(pieces).map(({ position }) => position))];
+  const positions = [...new Set(sortPieceMoments(pieces).map(({ position }) => position))];
   const known = behaviours(proof.model, pieces);
   for (let end = positions.length - 1; end > 0 && !proof.isLate; end -= Math.max(1, length >> 3)) {
     const until = positions[end] as number;
@@ -76,7 +76,7 @@ class Timeline<State> {
 
   constructor(model: Model<State>, pieces: readonly Piece[]) {
     this.reaching = new Reaching(model, pieces);
-    this.moments = momentsOf(pieces);
+    this.moments = sortPieceMoments(pieces);
     this.known = [{ configurations: this.reaching.start(), open: [] }];
   }
 
@@ -131,7 +131,7 @@ interface Moment {
 }
 
 /** Calls and returns in order; of two at one position the call comes first, as intervals are closed. */
-function momentsOf(pieces: readonly Piece[]): Moment[] {
+function sortPieceMoments(pieces: readonly Piece[]): Moment[] {
   const moments = pieces.flatMap((piece): Moment[] => {
     const call = { piece, position: piece.from, isReturn: false };
     return piece.unknown ? [call] : [call, { piece, position: piece.to, isReturn: true }];

@@ -271,7 +271,7 @@ export function behaviours<State>(model: Model<State>, pieces: readonly Piece[])
   return {
     rowOf,
     influence(row) {
-      if (!cache.has(row)) cache.set(row, influenceOf(rows, row));
+      if (!cache.has(row)) cache.set(row, computeInfluence(rows, row));
       return cache.get(row);
     },
     observes: (row) => rows[row]?.every((next, state) => next === impossible || next === state) ?? false,
@@ -284,7 +284,7 @@ export function behaviours<State>(model: Model<State>, pieces: readonly Piece[])
 
 const impossible = -1;
 
-function influenceOf(rows: readonly Int32Array[], row: number): Influence | undefined {
+function computeInfluence(rows: readonly Int32Array[], row: number): Influence | undefined {
   const width = rows[row]?.length ?? 0;
   const pairs: (readonly [without: number, having: number])[] = [];
   const seen = new Set<number>();

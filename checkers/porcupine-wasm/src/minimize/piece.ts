@@ -65,7 +65,7 @@ export function assemble(
   pieces: readonly Piece[],
   original: readonly HistoryEvent[],
 ): { events: HistoryEvent[]; pieces: Piece[]; positions: number[] } {
-  const moments = pieces.flatMap((piece) => momentsOf(piece));
+  const moments = pieces.flatMap((piece) => pieceMoments(piece));
   // Of two events at one position the call comes first: intervals are closed, so this order excludes less.
   moments.sort((a, b) => a.position - b.position || Number(a.isReturn) - Number(b.isReturn) || a.piece.invoke - b.piece.invoke);
   const processes = new Processes(pieces);
@@ -84,7 +84,7 @@ interface Moment {
   readonly isReturn: boolean;
 }
 
-function momentsOf(piece: Piece): Moment[] {
+function pieceMoments(piece: Piece): Moment[] {
   const call = { piece, position: piece.from, isReturn: false };
   // The `info` of an unknown outcome carries no information, so it is omitted: the operation stays open to the end.
   return piece.unknown ? [call] : [call, { piece, position: piece.to, isReturn: true }];
@@ -243,16 +243,16 @@ export class Proof<State> {
 function unanswered<State>(model: Model<State>, piece: Piece): readonly Piece[] {
   if (piece.observes) return [];
   if (piece.unknown || piece.completion === undefined || model.unknownSaysLess !== true) return [piece];
-  const operation = operationOf(model, [piece.invocation]);
+  const operation = tryParseOperation(model, [piece.invocation]);
   if (operation === undefined) return [];
   if (sameOperation(operation, piece.operation)) return [piece];
   const completion = { ...piece.completion, value: piece.invocation.value };
-  const repeating = operationOf(model, [piece.invocation, completion]);
+  const repeating = tryParseOperation(model, [piece.invocation, completion]);
   if (repeating !== undefined && sameOperation(operation, repeating)) return [{ ...piece, completion, operation }];
   return [{ ...piece, operation, unknown: true, to: Number.POSITIVE_INFINITY }];
 }
 
-function operationOf<State>(model: Model<State>, events: readonly HistoryEvent[]): Operation | undefined {
+function tryParseOperation<State>(model: Model<State>, events: readonly HistoryEvent[]): Operation | undefined {
   try {
     return partition(model, events)[0]?.candidates[0]?.operation;
   } catch (error) {

@@ -215,7 +215,7 @@ function inOrder<T>(items: readonly T[], order: Order): readonly T[] {
 }
 
 /** The things that can be removed from these pieces. */
-export function subjectsOf<State>(model: Model<State>, pieces: readonly Piece[]): readonly Subject[] {
+export function removableSubjects<State>(model: Model<State>, pieces: readonly Piece[]): readonly Subject[] {
   return reductionOf(model)?.subjects(pieces.map(recorded), model.init) ?? [];
 }
 
@@ -293,7 +293,7 @@ interface Less {
 function forgetMost<State>(proof: Proof<State>, pieces: readonly Piece[]): Less {
   let current = pieces;
   const forgotten: Subject[] = [];
-  inShrinkingChunks(subjectsOf(proof.model, pieces), proof, (chunk) => {
+  inShrinkingChunks(removableSubjects(proof.model, pieces), proof, (chunk) => {
     const less = forget(proof.model, current, chunk, () => proof.isLate);
     if (less.forgotten.length === 0) return [];
     if (!proof.holds(less.pieces)) return chunk;

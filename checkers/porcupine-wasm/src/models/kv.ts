@@ -126,7 +126,7 @@ function beginsOne(prefix: string, sorted: readonly string[]): boolean {
 function reduction(): Reduction {
   return {
     subjects(calls, init) {
-      const code = codeOf(calls, init);
+      const code = buildPrefixCode(calls, init);
       if (code === undefined) return [];
       const kept = new Set(typeof init === 'string' ? (split(init, code) ?? []) : []);
       const appended = calls.flatMap(({ operation: { f, input } }) => (f === 'append' ? (split(String(input), code) ?? []) : []));
@@ -138,7 +138,7 @@ function reduction(): Reduction {
 }
 
 function without(calls: readonly RecordedCall[], ids: readonly unknown[], init: unknown): (RecordedCall | undefined)[] | undefined {
-  const code = codeOf(calls, init);
+  const code = buildPrefixCode(calls, init);
   if (code === undefined) return undefined;
   const gone = new Set(ids);
   const empty = init === null || calls.some(({ operation }) => writtenBy(operation).includes(null)) ? null : '';
@@ -184,7 +184,7 @@ interface Code {
 }
 
 /** Undefined if a text could be split in several ways. Longer texts that consist of shorter ones are not tokens. */
-function codeOf(calls: readonly RecordedCall[], init: unknown): Code | undefined {
+function buildPrefixCode(calls: readonly RecordedCall[], init: unknown): Code | undefined {
   const texts = [init, ...calls.flatMap(({ operation }) => writtenBy(operation))].filter((text) => typeof text === 'string' && text !== '');
   const code = { texts: new Set<string>(), lengths: [] as number[] };
   for (const text of [...new Set(texts as string[])].sort((a, b) => a.length - b.length)) {

@@ -25,7 +25,7 @@ export const log: Model<readonly unknown[]> = {
     if (f === 'append') {
       const effect = asEffect(operation);
       // From here on, the value of an append is its offset.
-      return effect === undefined ? undefined : { ...effect, value: outcome === 'ok' ? offsetOf(input, value) : null };
+      return effect === undefined ? undefined : { ...effect, value: outcome === 'ok' ? parseAppendOffset(input, value) : null };
     }
     if (f !== 'read') throw unknownOperation('log', f);
     const from = asWholeNumber(input ?? 0, 'the value of a read, an offset,');
@@ -44,7 +44,7 @@ export const log: Model<readonly unknown[]> = {
 };
 
 /** Null if the completion repeats the argument or is null: it then does not contain the offset. */
-function offsetOf(input: unknown, value: unknown): number | null {
+function parseAppendOffset(input: unknown, value: unknown): number | null {
   if (value === null || equal(value, input)) return null;
   if (Array.isArray(value) && value.length === 2 && equal(value[1], input)) return asWholeNumber(value[0], 'the offset of an append');
   throw new TypeError(`expected the completion of an append to be [offset, entry] or the entry, got ${canonical(value)}`);
@@ -107,7 +107,7 @@ function reduction(): Reduction {
       const isWhole = others.every(isOfAll);
       if (!isWhole && its.length > 1) return undefined;
       const [append] = its;
-      const position = isWhole ? undefined : positionOf(append, others, entry);
+      const position = isWhole ? undefined : findEntryOffset(append, others, entry);
       return calls.map((call) => {
         if (its.includes(call)) return undefined;
         if (call.operation.f === 'append') return appendWithout(call, append, position);
@@ -169,7 +169,7 @@ function offsetOfRead({ operation }: RecordedCall): number {
   return (operation.input ?? 0) as number;
 }
 
-function positionOf(append: RecordedCall | undefined, others: readonly RecordedCall[], entry: unknown): number | undefined {
+function findEntryOffset(append: RecordedCall | undefined, others: readonly RecordedCall[], entry: unknown): number | undefined {
   const returned = append === undefined ? undefined : returnedOffset(append);
   if (returned !== undefined) return returned;
   for (const call of others) {

@@ -71,7 +71,7 @@ export function withSeparateRegisters<State>(model: Model<State>, history: reado
 
 function interpret(operation: Operation): Operation | undefined {
   const { outcome, seen } = operation;
-  const invoked = accessesOf(operation, operation.input);
+  const invoked = parseAccesses(operation, operation.input);
   if (outcome === 'fail') {
     // Other tools may record something else here.
     const isObservation = operation.f === 'txn' && Array.isArray(seen) && seen.every(isRead);
@@ -79,13 +79,13 @@ function interpret(operation: Operation): Operation | undefined {
   }
   const writes = invoked.filter(([kind]) => kind === 'w');
   if (outcome === 'unknown') return { f: 'txn', input: null, value: writes, outcome: 'ok' };
-  const completed = operation.f === 'write' ? invoked : accessesOf(operation, operation.value);
+  const completed = operation.f === 'write' ? invoked : parseAccesses(operation, operation.value);
   const repeats = completed.length === invoked.length && completed.every((access, i) => isAnswer(access, invoked[i]));
   if (!repeats) throw new TypeError(`expected the completion to repeat ${canonical(operation.input)}, got ${canonical(operation.value)}`);
   return { f: 'txn', input: null, value: completed, outcome };
 }
 
-function accessesOf({ f, key }: Operation, value: unknown): Access[] {
+function parseAccesses({ f, key }: Operation, value: unknown): Access[] {
   if (f === 'txn') return asArray(value, 'the value of a txn').map(asAccess);
   if (f !== 'read' && f !== 'write') throw unknownOperation('multi-register', f);
   return [[f === 'read' ? 'r' : 'w', key ?? '', value]];

@@ -39,7 +39,7 @@ export function checkObjectColumns(
   const checked = checkParsedColumns(model, read, options);
   if (checked === undefined) return undefined;
   if (log !== undefined) noteResults(read, log);
-  return withFailedAnswers(checked, failuresOf(read), options);
+  return withFailedAnswers(checked, failedEvents(read), options);
 }
 
 type Failure = { readonly type: string; readonly f: string; readonly error?: string | undefined };
@@ -80,7 +80,7 @@ function noteResults({ columns: { process, type, f, functions, value, values }, 
   }
 }
 
-function* failuresOf({ columns: { type, f, functions, extras } }: ColumnHistory): Generator<Failure> {
+function* failedEvents({ columns: { type, f, functions, extras } }: ColumnHistory): Generator<Failure> {
   const fail = eventTypes.indexOf('fail');
   for (let event = type.indexOf(fail); event !== -1; event = type.indexOf(fail, event + 1))
     yield { type: 'fail', f: functions[f[event] ?? 0] ?? '', error: extras?.get(event)?.error };

@@ -23,9 +23,9 @@ export function isLinearizable(model: ModelName, history: readonly HistoryEvent[
   const calls = readCalls(history).filter(
     (call) => call.invoke < until && isRelevant(specification, call, options.failedCas ?? 'by-error'),
   );
-  const keys = new Set(calls.map((call) => keyOf(specification, call)));
+  const keys = new Set(calls.map((call) => partitionKey(specification, call)));
   return [...keys].every((key) => {
-    const ofKey = calls.filter((call) => keyOf(specification, call) === key);
+    const ofKey = calls.filter((call) => partitionKey(specification, call) === key);
     return new Orders(specification, ofKey, until).exists(specification.start(options.init ?? null));
   });
 }
@@ -47,7 +47,7 @@ function readCalls(history: readonly HistoryEvent[]): Call[] {
   return calls;
 }
 
-function keyOf(specification: Specification, call: Call): string {
+function partitionKey(specification: Specification, call: Call): string {
   return specification.isWhole === true ? '' : (call.event.key ?? '');
 }
 

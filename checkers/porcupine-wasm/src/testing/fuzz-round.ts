@@ -26,8 +26,8 @@ export function fuzzRound(name: ModelName, seed: number): 'valid' | 'invalid' {
   const wrong = (message: string): never => {
     throw new FuzzError(name, seed, `${message}, with ${JSON.stringify(options)}`, history);
   };
-  const { verdict, partitions } = check(modelOf(name, options), history);
-  if (name === 'multi-register' && check(withSeparateRegisters(modelOf(name, options), history), history).verdict !== verdict)
+  const { verdict, partitions } = check(configureModel(name, options), history);
+  if (name === 'multi-register' && check(withSeparateRegisters(configureModel(name, options), history), history).verdict !== verdict)
     wrong(`expected ${verdict} with separate registers`);
   if (verdict !== 'invalid') {
     const expected = isLinearizable(name, history, options) ? 'valid' : 'invalid';
@@ -44,7 +44,7 @@ export function fuzzRound(name: ModelName, seed: number): 'valid' | 'invalid' {
   return verdict;
 }
 
-export function modelOf(name: ModelName, { init, failedCas }: BruteForceOptions): Model {
+export function configureModel(name: ModelName, { init, failedCas }: BruteForceOptions): Model {
   const model = withFailedCas(models[name] as Model, failedCas ?? 'by-error');
   return init === undefined ? model : withInit(model, init);
 }

@@ -5,7 +5,7 @@ import type { Model } from '../model.ts';
 import type { Reached } from '../reached.ts';
 import { type SearchResult, search } from '../search.ts';
 import { isLinearizable, type ModelName } from './brute-force.ts';
-import { drawHistory, drawOptions, FuzzError, modelOf } from './fuzz-round.ts';
+import { configureModel, drawHistory, drawOptions, FuzzError } from './fuzz-round.ts';
 import { pick, randomFrom } from './random-number.ts';
 
 const limits = { deadline: Number.POSITIVE_INFINITY, memoryBytes: 2 ** 26, configurations: 1_000_000, joinStates: true };
@@ -32,7 +32,7 @@ export function hardRound(name: ModelName, seed: number): HardRound {
   const wrong = (message: string): never => {
     throw new FuzzError(name, seed, `${message}, with ${JSON.stringify(options)}`, history);
   };
-  const model = modelOf(name, options);
+  const model = configureModel(name, options);
   const narrowTo = pick(random, [1, 2, 4]);
   const known = new Map<number, boolean>();
   const explained = (until: number): boolean => {

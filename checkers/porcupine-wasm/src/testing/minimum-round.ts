@@ -2,7 +2,7 @@ import type { HistoryEvent } from '../history.ts';
 import { type Minimum, minimize } from '../minimize/index.ts';
 import type { Model } from '../model.ts';
 import { isLinearizable, type ModelName } from './brute-force.ts';
-import { drawHistory, drawOptions, FuzzError, modelOf } from './fuzz-round.ts';
+import { configureModel, drawHistory, drawOptions, FuzzError } from './fuzz-round.ts';
 import { below, randomFrom } from './random-number.ts';
 import { specifications } from './specifications.ts';
 import { withoutHints } from './weaken-round.ts';
@@ -36,7 +36,7 @@ export function minimumRound(name: ModelName, seed: number, withHints = true): M
     const what = `${message}, with ${JSON.stringify(options)}: ${JSON.stringify(events)}`;
     return { verdict, error: new FuzzError(name, seed, what, history, 'minima ') };
   };
-  const model: Model = withHints ? modelOf(name, options) : withoutHints(modelOf(name, options));
+  const model: Model = withHints ? configureModel(name, options) : withoutHints(configureModel(name, options));
   const minimum = minimize(model, history);
   if (minimum === undefined) return wrong('no-minimum', 'invalid without a minimum', []);
   if (isLinearizable(name, minimum.events, options)) return wrong('no-proof', 'the minimum is valid', minimum.events);
@@ -58,7 +58,7 @@ export function withoutOtherAnswers(name: ModelName, history: readonly HistoryEv
     const invoke = callOf.get(event.process) ?? 0;
     const call = history[invoke] as HistoryEvent;
     if (named.has(invoke)) return;
-    const answer = answerOf(name, call, event);
+    const answer = forgetAnswer(name, call, event);
     if (answer === 'observation') left[invoke] = undefined;
     left[position] = answer === 'observation' ? undefined : answer;
   });
@@ -66,7 +66,7 @@ export function withoutOtherAnswers(name: ModelName, history: readonly HistoryEv
 }
 
 /** The completion without the information in its answer. */
-function answerOf(name: ModelName, call: HistoryEvent, completion: HistoryEvent): HistoryEvent | 'observation' {
+function forgetAnswer(name: ModelName, call: HistoryEvent, completion: HistoryEvent): HistoryEvent | 'observation' {
   const { f, type, value } = completion;
   const unknown: HistoryEvent = { ...completion, type: 'info' };
   if (specifications[name].reads.includes(f) || ((f === 'cas' || f === 'txn') && type === 'fail')) return 'observation';

@@ -40,7 +40,7 @@ function searched<State>(model: Model<State>, { candidates, events }: Part): num
   /** Everything that can be reached by ordering open operations, until the returning one is ordered. */
   function everyOrder(from: readonly Way<State>[], returning: number): Way<State>[] {
     const reached = [...from];
-    const known = new Set(from.map(textOf));
+    const known = new Set(from.map(serializeWay));
     for (const way of reached) {
       if (way.placed.has(returning)) continue;
       for (const index of open) {
@@ -49,7 +49,7 @@ function searched<State>(model: Model<State>, { candidates, events }: Part): num
         const state = operation === undefined ? undefined : model.step(way.state, operation);
         if (state === undefined) continue;
         const next = { state, placed: new Set([...way.placed, index]) };
-        const text = textOf(next);
+        const text = serializeWay(next);
         if (known.has(text)) continue;
         known.add(text);
         reached.push(next);
@@ -60,10 +60,10 @@ function searched<State>(model: Model<State>, { candidates, events }: Part): num
 }
 
 function distinct<State>(ways: readonly Way<State>[]): Way<State>[] {
-  return [...new Map(ways.map((way) => [textOf(way), way])).values()];
+  return [...new Map(ways.map((way) => [serializeWay(way), way])).values()];
 }
 
-function textOf<State>({ state, placed }: Way<State>): string {
+function serializeWay<State>({ state, placed }: Way<State>): string {
   const sorted = (_: string, value: unknown): unknown =>
     typeof value === 'object' && value !== null && !Array.isArray(value)
       ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))

@@ -3,10 +3,10 @@ import { leadsNowhere } from '../minimize/cut-out.ts';
 import { behaviours, Dropping } from '../minimize/droppable.ts';
 import { minimize } from '../minimize/index.ts';
 import { assemble, endedAt, type Piece, Proof, piecesOf, widened, withoutOutcome } from '../minimize/piece.ts';
-import { forget, subjectsOf } from '../minimize/reduce.ts';
+import { forget, removableSubjects } from '../minimize/reduce.ts';
 import type { Model } from '../model.ts';
 import { isLinearizable, type ModelName } from './brute-force.ts';
-import { drawHistory, drawOptions, FuzzError, modelOf } from './fuzz-round.ts';
+import { configureModel, drawHistory, drawOptions, FuzzError } from './fuzz-round.ts';
 import { type RandomNumber, randomFrom } from './random-number.ts';
 
 export type Weakening = 'ended' | 'widened' | 'unknown' | 'observation' | 'dropped' | 'forgotten' | 'cut out' | 'unanswered';
@@ -26,7 +26,7 @@ export function weakenRound(name: ModelName, seed: number, withHints = true): re
     const what = `${message}, with ${JSON.stringify(options)}: ${JSON.stringify(events)}`;
     throw new FuzzError(name, seed, what, history, 'minima ');
   };
-  const model = withHints ? modelOf(name, options) : withoutHints(modelOf(name, options));
+  const model = withHints ? configureModel(name, options) : withoutHints(configureModel(name, options));
   const isValid = (events: readonly HistoryEvent[]): boolean => isLinearizable(name, events, options);
   if (!isValid(history)) return [];
   const minimum = minimize(model, history);
@@ -70,7 +70,7 @@ function weakenOne(
     case 3:
       return piece.observes ? { by: 'observation', pieces: pieces.filter((one) => one !== piece) } : undefined;
     case 4: {
-      const chosen = subjectsOf(model, pieces).filter(() => random() < 0.5);
+      const chosen = removableSubjects(model, pieces).filter(() => random() < 0.5);
       const less = forget(model, pieces, chosen);
       return less.forgotten.length === 0 ? undefined : { by: 'forgotten', pieces: [...less.pieces] };
     }

@@ -71,7 +71,7 @@ export function readElements(initial: readonly unknown[], put: string, take: str
       named.push({ id, call });
     }
   }
-  return { shift: 2 * initial.length, values, empties, lostTakes, ...columnsOf(values.length, puts, named) };
+  return { shift: 2 * initial.length, values, empties, lostTakes, ...buildElementColumns(values.length, puts, named) };
 }
 
 function callsOfPartition({ candidates, events }: Partition, shift: number): Call[] {
@@ -84,7 +84,7 @@ function callsOfPartition({ candidates, events }: Partition, shift: number): Cal
   return candidates.map((_, i) => ({ candidate: i, invoke: invokes[i] as number, return: returns[i] as number }));
 }
 
-function columnsOf(
+function buildElementColumns(
   count: number,
   puts: readonly { readonly call: Call }[],
   takes: readonly { readonly id: number; readonly call: Call }[],
@@ -215,7 +215,7 @@ export function unexplainedEmpty(elements: Elements, { end }: Stays, first: Int3
 }
 
 /** Calls of the puts and takes of these elements, if they happened before `end`. */
-export function callsOf(elements: Elements, { end, ids, takeTo }: Stays, positions: readonly number[]): number[] {
+export function putAndTakeInvokes(elements: Elements, { end, ids, takeTo }: Stays, positions: readonly number[]): number[] {
   return positions.flatMap((position) => {
     const id = ids[position] as number;
     const taken = ((takeTo[position] as number) < end ? elements.takeInvokes : elements.earliestInvokes)[id] as number;
@@ -267,7 +267,7 @@ export interface ContainerConflict {
 const shownLimit = 12;
 
 /** `events` have the numbers of `Elements`; missing ones are omitted. */
-export function conflictOf({ shift }: Elements, kind: ContainerConflict['kind'], events: readonly number[]): ContainerConflict {
+export function buildContainerConflict({ shift }: Elements, kind: ContainerConflict['kind'], events: readonly number[]): ContainerConflict {
   const there = events.filter((event) => event !== neverReturns).map((event) => event - shift);
   return there.length > shownLimit ? { kind: 'no-order', events: [] } : { kind, events: there };
 }
@@ -278,10 +278,10 @@ export function conflictOfElement(elements: Elements, until: number): ContainerC
     const taken = elements.takeReturns[i] as number;
     if (taken >= until) continue;
     const put = elements.putInvokes[i] as number;
-    if (put >= until) return conflictOf(elements, 'never-written', [elements.takeInvokes[i] as number]);
-    if (put > taken) return conflictOf(elements, 'out-of-order', [put, taken]);
+    if (put >= until) return buildContainerConflict(elements, 'never-written', [elements.takeInvokes[i] as number]);
+    if (put > taken) return buildContainerConflict(elements, 'out-of-order', [put, taken]);
     if ((elements.secondReturns[i] as number) < until) {
-      return conflictOf(elements, 'taken-twice', [elements.takeInvokes[i] as number, elements.secondInvokes[i] as number]);
+      return buildContainerConflict(elements, 'taken-twice', [elements.takeInvokes[i] as number, elements.secondInvokes[i] as number]);
     }
   }
   return undefined;

@@ -111,7 +111,7 @@ export interface Contradiction {
   readonly operations: readonly OperationReference[];
 }
 
-export function contradictionOf({ kind, events }: Conflict, partition: Partition): Contradiction {
+export function conflictToContradiction({ kind, events }: Conflict, partition: Partition): Contradiction {
   const candidates = [...new Set(events.map((event) => partition.events[event]?.candidate ?? -1))].filter((index) => index >= 0);
   const operations = candidates.flatMap((index) => {
     const candidate = partition.candidates[index];

@@ -10,12 +10,12 @@ import type { Model } from '../model.ts';
 import { nothingReached, type Reached } from '../reached.ts';
 import { type Limits, search } from '../search.ts';
 import { type ContainerConflict, type Elements, type LostTakes, readElements } from './elements.ts';
-import { type Conflict, contradictionOf, type Decision, firstConflict, invalid } from './first-conflict.ts';
+import { type Conflict, conflictToContradiction, type Decision, firstConflict, invalid } from './first-conflict.ts';
 import { queueConflict, queueOrder } from './queue.ts';
 import { readCell } from './read-cell.ts';
 import { decideSet } from './set.ts';
 import { priorityQueueConflict, priorityQueueOrder, stackConflict, stackOrder } from './stack.ts';
-import { assemble, type Cell, neverReturns, orderOf, withZones, type ZoneMemory, zoneBytes } from './zones.ts';
+import { assemble, type Cell, linearizeZones, neverReturns, withZones, type ZoneMemory, zoneBytes } from './zones.ts';
 
 export type { Effect } from '../model.ts';
 export type { Decision } from './first-conflict.ts';
@@ -44,7 +44,7 @@ function decideCell<State>(model: Model<State>, partition: Partition, memoryByte
   if (zoneBytes(count, cell.valueCount, length) > memoryBytes) return undefined;
   const tryZones = <T>(use: (zones: ZoneMemory) => T): { readonly result: T } | undefined =>
     withZones(count, cell.valueCount, length, (zones) => ({ result: use(zones) }));
-  const checked = tryZones((zones) => conflictOf(cell, length, zones));
+  const checked = tryZones((zones) => findCellConflict(cell, length, zones));
   if (checked === undefined) return undefined;
   if (checked.result === undefined) return { verdict: 'valid' };
   const useZones = <T>(use: (zones: ZoneMemory) => T): T => {
@@ -55,12 +55,12 @@ function decideCell<State>(model: Model<State>, partition: Partition, memoryByte
   return invalid(
     length,
     checked.result,
-    (until) => useZones((zones) => conflictOf(cell, until, zones)),
+    (until) => useZones((zones) => findCellConflict(cell, until, zones)),
     (until) => useZones((zones) => zoneOrder(cell, until, zones)),
   );
 }
 
-function conflictOf(cell: Cell, until: number, zones: ZoneMemory): Conflict | undefined {
+function findCellConflict(cell: Cell, until: number, zones: ZoneMemory): Conflict | undefined {
   const count = assemble(cell, until, zones.operations);
   if (typeof count !== 'number') return count;
   const verdict = zones.check(0, count, cell.valueCount, until);
@@ -72,7 +72,7 @@ function zoneOrder(cell: Cell, until: number, zones: ZoneMemory): number[] {
   const owners = new Int32Array(cell.invokes.length);
   const count = assemble(cell, until, zones.operations, owners);
   if (typeof count !== 'number') throw new Error('porcupine-wasm: the zone check gave two answers for the same events');
-  return orderOf(zones.operations, count, cell.valueCount).map((operation) => owners[operation] as number);
+  return linearizeZones(zones.operations, count, cell.valueCount).map((operation) => owners[operation] as number);
 }
 
 /** Maximum number of events for which the search looks for more evidence. Longer histories get one order and its last state. */
@@ -113,7 +113,7 @@ function explain<State>(
   limits: Limits,
 ): Evidence {
   const { at, conflict } = decision;
-  const contradiction = contradictionOf(conflict, partition);
+  const contradiction = conflictToContradiction(conflict, partition);
   const withContradiction = contradiction.operations.length === 0 ? {} : { contradiction };
   const most = model.collection === undefined ? limits.configurations : Math.min(limits.configurations, containerConfigurations);
   const isShort = partition.events.length <= searchedEvents;

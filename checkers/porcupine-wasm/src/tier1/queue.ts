@@ -19,10 +19,9 @@
  */
 import { firstIndex } from '../first-index.ts';
 import {
+  buildContainerConflict,
   type Call,
   type ContainerConflict,
-  callsOf,
-  conflictOf,
   conflictOfElement,
   coverOf,
   type Elements,
@@ -30,6 +29,7 @@ import {
   heldAt,
   isUntaken,
   type LostTakes,
+  putAndTakeInvokes,
   type Stays,
   staysUntil,
   unexplainedEmpty,
@@ -62,8 +62,8 @@ function overtaken(elements: Elements, stays: Stays): ContainerConflict | undefi
     const available = lostBefore[taken] as number;
     const late = latest !== -1 && (takeFrom[latest] as number) >= taken ? latest : untakenCount > available ? untaken : -1;
     if (late === -1) continue;
-    if (late === untaken && available > 0) return conflictOf(elements, 'no-order', []);
-    return conflictOf(elements, 'overtaken', callsOf(elements, stays, [late, after]));
+    if (late === untaken && available > 0) return buildContainerConflict(elements, 'no-order', []);
+    return buildContainerConflict(elements, 'overtaken', putAndTakeInvokes(elements, stays, [late, after]));
   }
   return undefined;
 }
@@ -73,8 +73,8 @@ function neverEmpty(elements: Elements, stays: Stays): ContainerConflict | undef
   if (empty === undefined) return undefined;
   const noneIsLost = (countLost(elements.lostTakes, stays.end)[empty.return] as number) === 0;
   const cover = coverOf(stays, empty.invoke, empty.return, (i) => noneIsLost || !isUntaken(stays, i));
-  if (cover === undefined) return conflictOf(elements, 'no-order', []);
-  return conflictOf(elements, 'never-empty', [empty.invoke, ...callsOf(elements, stays, cover)]);
+  if (cover === undefined) return buildContainerConflict(elements, 'no-order', []);
+  return buildContainerConflict(elements, 'never-empty', [empty.invoke, ...putAndTakeInvokes(elements, stays, cover)]);
 }
 
 /** For each moment, the first one from there on at which the queue may have been empty. */

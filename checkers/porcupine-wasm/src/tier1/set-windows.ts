@@ -324,7 +324,7 @@ export function readSet(init: unknown, partition: Partition): SetHistory | undef
     return true;
   };
   for (const element of initial) if (!note(adds, element, { candidate: -1, invoke: -2, return: -1 })) return undefined;
-  for (const call of callsOf(partition)) {
+  for (const call of listSetCalls(partition)) {
     const { operation } = partition.candidates[call.candidate] as Candidate;
     if (operation.outcome === 'fail') return undefined;
     if (operation.f === 'add' || operation.f === 'remove') {
@@ -341,7 +341,7 @@ export function readSet(init: unknown, partition: Partition): SetHistory | undef
   return { adds, removes, hasRemoves, reads: reads.sort((a, b) => a.elements.length - b.elements.length) };
 }
 
-function callsOf({ candidates, events }: Partition): SetCall[] {
+function listSetCalls({ candidates, events }: Partition): SetCall[] {
   const invokes = new Int32Array(candidates.length);
   const returns = new Int32Array(candidates.length).fill(neverReturns);
   events.forEach(({ candidate, isReturn }, event) => {

@@ -32,12 +32,12 @@ export function decideSet(init: unknown, partition: Partition): Decision | undef
   if (history.hasRemoves) return decideRemoves(history, partition.events.length);
   return firstConflict(
     partition.events.length,
-    (until) => conflictOf(history, until),
-    (until) => orderOf(history, until),
+    (until) => findSetConflict(history, until),
+    (until) => linearizeSet(history, until),
   );
 }
 
-function conflictOf(history: SetHistory, until: number): Conflict | undefined {
+function findSetConflict(history: SetHistory, until: number): Conflict | undefined {
   const inChain = chainConflict(history, until);
   if (inChain !== undefined) return inChain;
   const stages = stagesOf(history, until);
@@ -98,7 +98,7 @@ function stagesOf({ adds, reads }: SetHistory, until: number): SetCall[][] {
   return stages;
 }
 
-function orderOf(history: SetHistory, until: number): number[] {
+function linearizeSet(history: SetHistory, until: number): number[] {
   return stagesOf(history, until).flatMap((stage) =>
     stage
       .sort((a, b) => a.invoke - b.invoke)

@@ -25,10 +25,9 @@
  * that of Abdulla et al. (PLDI 2025).
  */
 import {
+  buildContainerConflict,
   type ContainerConflict,
   CountTree,
-  callsOf,
-  conflictOf,
   conflictOfElement,
   coverOf,
   type Elements,
@@ -38,6 +37,7 @@ import {
   heldAt,
   LeastTree,
   type LostTakes,
+  putAndTakeInvokes,
   type Stays,
   staysUntil,
   unexplainedEmpty,
@@ -47,7 +47,7 @@ export function stackConflict(elements: Elements, end: number, lost: LostTakes):
   const alone = conflictOfElement(elements, end);
   if (alone !== undefined) return alone;
   const stays = granted(elements, staysUntil(elements, end, lost), lost, deadlines);
-  if (stays === undefined) return conflictOf(elements, 'no-order', []);
+  if (stays === undefined) return buildContainerConflict(elements, 'no-order', []);
   const held = heldAt(stays, () => true);
   const empty = unexplainedEmpty(
     elements,
@@ -56,8 +56,8 @@ export function stackConflict(elements: Elements, end: number, lost: LostTakes):
   );
   if (empty !== undefined) {
     const cover = coverOf(stays, empty.invoke, empty.return, () => true);
-    if (cover === undefined) return conflictOf(elements, 'no-order', []);
-    return conflictOf(elements, 'never-empty', [empty.invoke, ...callsOf(elements, stays, cover)]);
+    if (cover === undefined) return buildContainerConflict(elements, 'no-order', []);
+    return buildContainerConflict(elements, 'never-empty', [empty.invoke, ...putAndTakeInvokes(elements, stays, cover)]);
   }
   const block = peel(stays, held, () => {});
   return block === undefined ? undefined : crossing(elements, stays, block);
@@ -200,11 +200,11 @@ function crossing(elements: Elements, stays: Stays, { from, to }: Block): Contai
     for (const above of inside) {
       if ((putTo[below] as number) < (putFrom[above] as number) && (takeTo[below] as number) < (takeFrom[above] as number)) {
         if ((putTo[above] as number) >= (takeFrom[below] as number)) continue;
-        return conflictOf(elements, 'overtaken', callsOf(elements, stays, [below, above]));
+        return buildContainerConflict(elements, 'overtaken', putAndTakeInvokes(elements, stays, [below, above]));
       }
     }
   }
-  return conflictOf(elements, 'no-order', []);
+  return buildContainerConflict(elements, 'no-order', []);
 }
 
 /**
@@ -224,7 +224,7 @@ export function priorityQueueConflict(elements: Elements, end: number, lost: Los
   const alone = conflictOfElement(elements, end);
   if (alone !== undefined) return alone;
   const stays = granted(elements, staysUntil(elements, end, lost), lost, (all, of) => deadlinesByPriority(elements, all, of));
-  if (stays === undefined) return conflictOf(elements, 'no-order', []);
+  if (stays === undefined) return buildContainerConflict(elements, 'no-order', []);
   const free = new FreeMoments(end);
   const positions = leastFirst(elements, stays);
   for (let rank = 0; rank < positions.length; rank += 1) {
@@ -233,15 +233,15 @@ export function priorityQueueConflict(elements: Elements, end: number, lost: Los
     if (taken < (stays.takeTo[i] as number)) continue;
     const lesser = new Set(positions.slice(0, rank));
     const cover = coverOf(stays, stays.takeFrom[i] as number, stays.takeTo[i] as number, (j) => lesser.has(j));
-    if (cover === undefined) return conflictOf(elements, 'no-order', []);
-    return conflictOf(elements, 'overtaken', callsOf(elements, stays, [i, ...cover]));
+    if (cover === undefined) return buildContainerConflict(elements, 'no-order', []);
+    return buildContainerConflict(elements, 'overtaken', putAndTakeInvokes(elements, stays, [i, ...cover]));
   }
   const first = firstFree(end, (moment) => free.from(moment) === moment);
   const empty = unexplainedEmpty(elements, stays, first);
   if (empty === undefined) return undefined;
   const cover = coverOf(stays, empty.invoke, empty.return, () => true);
-  if (cover === undefined) return conflictOf(elements, 'no-order', []);
-  return conflictOf(elements, 'never-empty', [empty.invoke, ...callsOf(elements, stays, cover)]);
+  if (cover === undefined) return buildContainerConflict(elements, 'no-order', []);
+  return buildContainerConflict(elements, 'never-empty', [empty.invoke, ...putAndTakeInvokes(elements, stays, cover)]);
 }
 
 /** Candidates in an order that explains the first events of a priority queue without a fault. */

@@ -82,13 +82,13 @@ export function withZones<T>(operations: number, values: number, events: number,
   const columns = { invokes: column(0), returns: column(1), values: column(2), origins: column(3) };
   const result = use({
     operations: columns,
-    check: (first, count, valueCount, eventCount) => verdictOf(kernel, kernel.check(first, count, valueCount, eventCount)),
+    check: (first, count, valueCount, eventCount) => decodeZoneVerdict(kernel, kernel.check(first, count, valueCount, eventCount)),
   });
   if (kernel.memory.buffer.byteLength <= keptBytes) idle = kernel;
   return result;
 }
 
-function verdictOf(kernel: ZoneKernel, status: number): ZoneVerdict {
+function decodeZoneVerdict(kernel: ZoneKernel, status: number): ZoneVerdict {
   const a = kernel.witness(0);
   const b = kernel.witness(1);
   const c = kernel.witness(2);
@@ -189,7 +189,7 @@ function findNeeded({ returns, values, origins }: ZoneOperations, count: number,
  * forward zone is placed where it begins. A backward one is placed right after its begin too, or after the forward zone that covers this
  * point.
  */
-export function orderOf(operations: ZoneOperations, count: number, valueCount: number): number[] {
+export function linearizeZones(operations: ZoneOperations, count: number, valueCount: number): number[] {
   const found = findBlocks(operations, count, valueCount);
   if (found === undefined) throw new Error('porcupine-wasm: a history that the zone check accepted has no blocks');
   const { blocks, writers, needed } = found;

@@ -33,7 +33,7 @@ import { readInputFile } from '../../../suite/index.ts';
 import { recordViolation, standardOutput } from '../../ending.ts';
 import { enterWorld } from '../../enter-world.ts';
 import type { BugSearchFlags, SubjectFlags } from '../../options/options.ts';
-import { parsePositiveDuration, subjectOf, worldOf } from '../../options/subject.ts';
+import { chooseCampaignWorld, parsePositiveDuration, subjectWithoutPlans } from '../../options/subject.ts';
 import { escapeDocument, escapeForLog } from '../../output/job-log.ts';
 import { type Progress, withProgress } from '../../output/progress.ts';
 import { writeReport } from '../../output/reporters.ts';
@@ -56,7 +56,7 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
     build: buildId(),
     startedAt,
     seedsMax: flags.seeds,
-    secondsMax: secondsOf(flags),
+    secondsMax: parseBudgetSeconds(flags),
     searches: measured.map(({ search }) => search),
     bugs: bugs.map(({ key, bug: { name, description, breaks, needs, source, foundBy } }, i) => ({
       system: key,
@@ -90,7 +90,7 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
   return isInterrupted ? exitCodes.inconclusive : exitCodes.pass;
 }
 
-function secondsOf({ budget }: BugSearchFlags): number {
+function parseBudgetSeconds({ budget }: BugSearchFlags): number {
   return parsePositiveDuration(budget, '--budget') / 1000;
 }
 
@@ -100,8 +100,8 @@ async function searchesOf({ world, explore }: BugSearchFlags, bugs: readonly Sys
   const wanted: readonly WorldName[] = world === 'both' ? ['simulated', 'local'] : [world];
   const names: WorldName[] = [];
   for (const name of wanted) {
-    const { controls, systems } = await entriesOf(bugs, name);
-    names.push(worldOf({ entries: controls, systems }, name));
+    const { controls, systems } = await buildSearchedEntries(bugs, name);
+    names.push(chooseCampaignWorld({ entries: controls, systems }, name));
   }
   return names.flatMap((name) =>
     worldNamed(name).realProcesses ? [{ world: name }] : explore.map((strategy) => ({ world: name, strategy })),
@@ -118,8 +118,8 @@ interface MeasuredSearch {
 async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugSearchFlags, progress: Progress): Promise<MeasuredSearch> {
   const { strategy } = kind;
   const { seeds: seedsMax, repeat: trialCount, jobs, results: root } = flags;
-  const secondsMax = secondsOf(flags);
-  const { keys, ...entries } = await entriesOf(bugs, kind.world);
+  const secondsMax = parseBudgetSeconds(flags);
+  const { keys, ...entries } = await buildSearchedEntries(bugs, kind.world);
   const trials: Trial[] = [];
   let runCount = 0;
   progress.show(({ width }) => {
@@ -143,7 +143,7 @@ async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugS
       ? await searchOnProcesses({ ...options, secondsMax, root, world: kind.world, clusters: jobLimitOf(jobs) })
       : await searchSeeds({ ...options, strategy });
   const repeat = ({ seed, reproduce }: Pick<RunSummary, 'seed' | 'reproduce'>, key = '', bug: string[] = []): string =>
-    strategy === undefined ? reproduce : reproduceSeed(undefined, { ...flagsOf(key), bug, explore: strategy }, seed);
+    strategy === undefined ? reproduce : reproduceSeed(undefined, { ...systemFlags(key), bug, explore: strategy }, seed);
   if (failedControl !== undefined) {
     const { control, run } = failedControl;
     if (run.outcome === 'violation') recordViolation();
@@ -170,9 +170,9 @@ interface SearchedEntries {
 }
 
 /** The built-in suite for each system: without a bug, and with each bug in every node. */
-async function entriesOf(bugs: readonly SystemBug[], world: WorldName): Promise<SearchedEntries> {
+async function buildSearchedEntries(bugs: readonly SystemBug[], world: WorldName): Promise<SearchedEntries> {
   const keys = [...new Set(bugs.map(({ key }) => key))];
-  const subjects = await Promise.all(keys.map((key) => subjectOf(undefined, flagsOf(key), world)));
+  const subjects = await Promise.all(keys.map((key) => subjectWithoutPlans(undefined, systemFlags(key), world)));
   const systems = subjects[0]?.systems ?? builtInSystems;
   // A built-in suite has one entry.
   const controls = subjects.flatMap(({ entries }) => entries.slice(0, 1));
@@ -183,7 +183,7 @@ async function entriesOf(bugs: readonly SystemBug[], world: WorldName): Promise<
   return { keys, controls, planted, systems };
 }
 
-function flagsOf(key: string): SubjectFlags {
+function systemFlags(key: string): SubjectFlags {
   return { ...(key === defaultSystemName ? {} : { system: key }), bug: [] };
 }
 

@@ -161,16 +161,16 @@ async function checkFolders(
   };
   const { verbose } = options;
   const fileText = (): string =>
-    `${verdicts.map((verdict) => formatVerdict(verdict, { ...reportOf(verdict), stepsOf, verbose })).join('\n')}\n`;
+    `${verdicts.map((verdict) => formatVerdict(verdict, { ...missingReportHint(verdict), stepsOf, verbose })).join('\n')}\n`;
   return emitCampaign(reporters, document, { fileText, ...(isOnOutput(reporters, 'text') ? { summary: escapeForLog(fileText()) } : {}) });
 }
 
 function withoutMissingReport(verdict: RunVerdict): RunVerdict {
-  return reportOf(verdict).reportBy === undefined ? verdict : { ...verdict, noReport: true };
+  return missingReportHint(verdict).reportBy === undefined ? verdict : { ...verdict, noReport: true };
 }
 
 /** An aborted run has no page yet, so this names the command that creates it. */
-function reportOf({ dir }: RunVerdict): { readonly reportBy?: string } {
+function missingReportHint({ dir }: RunVerdict): { readonly reportBy?: string } {
   return dir === undefined || existsSync(join(dir, runFiles.report)) ? {} : { reportBy: `npx faultline report ${quote(dir)}` };
 }
 

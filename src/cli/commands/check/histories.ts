@@ -64,8 +64,8 @@ const outcomes: Readonly<Record<Verdict, Outcome>> = { valid: 'pass', invalid: '
 
 /** Checks every file that can be read, and returns the exit code. A violation outranks an unreadable file. */
 export async function checkFiles(paths: readonly string[], flags: FileFlags, reporters: readonly Reporter[]): Promise<number> {
-  const model = await modelOf(flags);
-  const options = optionsOf(flags);
+  const model = await resolveModelFlag(flags);
+  const options = parseHistoryFileFlags(flags);
   const page = reporters.filter(({ name }) => name === 'html');
   const histories: { file: string; checked: HistoryCheck; excerpt: HistoryExcerpt | undefined }[] = [];
   const errors: { file: string; code: string; message: string; at: string }[] = [];
@@ -135,16 +135,16 @@ function warnOfClientLogs(clientsOfFiles: readonly ReadonlySet<unknown>[]): void
 /** As the checker of a run would return it. */
 function asResult(checked: HistoryCheck): CheckerResult {
   const { verdict, reason, findings, operations } = checked;
-  return { verdict, ...defined({ reason }), findings, counts: { operations }, data: checked.data ?? levelsOf(checked) };
+  return { verdict, ...defined({ reason }), findings, counts: { operations }, data: checked.data ?? pickIsolationLevels(checked) };
 }
 
 /** Empty unless the history is one of transactions. */
-function levelsOf({ consistency, anomalies, allowed, refuted, notRefuted, isComplete, notes }: HistoryCheck): JsonObject {
+function pickIsolationLevels({ consistency, anomalies, allowed, refuted, notRefuted, isComplete, notes }: HistoryCheck): JsonObject {
   return defined({ consistency, anomalies, allowed, refuted, notRefuted, isComplete, notes });
 }
 
 /** The name of a built-in model, or the model of one of the workloads of `--system`. */
-async function modelOf({ model, system }: FileFlags): Promise<string | Model> {
+async function resolveModelFlag({ model, system }: FileFlags): Promise<string | Model> {
   const workloads = system === undefined ? [] : ((await openedSystem(system)).catalog.workloads ?? []);
   const own = workloads.flatMap((workload) => (typeof workload.model === 'object' ? [workload.model as unknown as Model] : []));
   const names = [...new Set([...fileModelNames, ...own.map(({ name }) => name)])];
@@ -157,7 +157,7 @@ async function modelOf({ model, system }: FileFlags): Promise<string | Model> {
   return own.find(({ name }) => name === model) ?? model;
 }
 
-function optionsOf({
+function parseHistoryFileFlags({
   budget,
   memory,
   minimize,
@@ -185,23 +185,23 @@ function optionsOf({
     consistency: consistency === undefined ? undefined : parseConsistency(consistency, 'check: --consistency'),
     allowNegativeBalances,
     acceptUndecided,
-    unansweredDequeue: oneOf('unanswered-dequeue', unansweredDequeue, unansweredDequeues),
+    unansweredDequeue: parseChoiceFlag('unanswered-dequeue', unansweredDequeue, unansweredDequeues),
     minimize,
     format,
     init: init === undefined ? undefined : parseInit(init),
-    failedCas: oneOf('failed-cas', failedCas, ['observe', 'ignore']),
-    nil: oneOf('nil', nil, ['value', 'nothing']),
+    failedCas: parseChoiceFlag('failed-cas', failedCas, ['observe', 'ignore']),
+    nil: parseChoiceFlag('nil', nil, ['value', 'nothing']),
     fields: parseFields(field),
     operations: operation === undefined ? undefined : Object.fromEntries(operation.map(parseOperation)),
     skipFields: skipField,
     strict,
     emptyErrors: emptyError,
-    order: oneOf('order', order, ['lines', 'time']),
-    independent: independent === undefined ? undefined : oneOf('independent', independent, ['yes', 'no']) === 'yes',
+    order: parseChoiceFlag('order', order, ['lines', 'time']),
+    independent: independent === undefined ? undefined : parseChoiceFlag('independent', independent, ['yes', 'no']) === 'yes',
   });
 }
 
-function oneOf<const Word extends string>(flag: string, given: string | undefined, words: readonly Word[]): Word | undefined {
+function parseChoiceFlag<const Word extends string>(flag: string, given: string | undefined, words: readonly Word[]): Word | undefined {
   const word = words.find((each) => each === given);
   if (word !== given) throw badInput(`bad-${flag}`, `check: --${flag}: expected ${words.join(' or ')}, got "${given}"`);
   return word;
@@ -235,7 +235,7 @@ function asJson(file: string, checked: HistoryCheck): object {
     operations,
     ms,
     partitions,
-    ...levelsOf(checked),
+    ...pickIsolationLevels(checked),
     ...(findings.length === 0 ? {} : { findings }),
     ...(warnings.length === 0 ? {} : { warnings }),
     ...defined({ minimum, hint, data, reading }),

@@ -48,7 +48,7 @@ function* eventsIn(file: string, declared: (words: readonly string[]) => void): 
   const refuse = (at: number, message: string) => badInput('bad-trace', message, { file, line: at });
   const notJson = ({ line: at, text }: NonNullable<typeof torn>) =>
     refuse(at, `expected one JSON object on each line, got ${shown(text.trim())}`);
-  for (const text of linesOf(file)) {
+  for (const text of readTraceLines(file)) {
     line += 1;
     if (text.trim() === '') continue;
     const value = orUndefined(() => JSON.parse(text) as Json);
@@ -75,7 +75,7 @@ function* eventsIn(file: string, declared: (words: readonly string[]) => void): 
   if (torn !== undefined && !hasEvents) throw notJson(torn);
 }
 
-function* linesOf(file: string): Generator<string> {
+function* readTraceLines(file: string): Generator<string> {
   let rest = '';
   try {
     for (const text of textOf(file)) {

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import {
   badInput,
   type CheckerResult,
+  decideRunOutcome,
   defined,
   exitCodes,
   type Finding,
   getOrInsert,
   type NodeId,
-  outcomeOf,
   type TraceFormat,
 } from '../../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../../findings/index.ts';
@@ -32,7 +32,7 @@ const SHOWN_FINDINGS = 5;
 
 /** Returns the exit code. */
 export function checkTraces(paths: readonly string[], flags: TraceFlags, reporters: readonly Reporter[]): number {
-  const { name, format, rules } = checkerOf(flags);
+  const { name, format, rules } = chooseTraceChecker(flags);
   const names = paths.flatMap(filesIn);
   const files = names.map(openTraceFile);
   for (const [at, { contains = [] }] of files.entries())
@@ -55,7 +55,7 @@ export function checkTraces(paths: readonly string[], flags: TraceFlags, reporte
     [name]: withRules(session.finish(), rules),
     ...defined({ assertions: assertions.result() }),
   };
-  const outcome = outcomeOf(Object.values(results));
+  const outcome = decideRunOutcome(Object.values(results));
   const exitCode = exitCodes[outcome];
   const findings = findingsInOrder(results).map(({ finding }) => finding);
   const placed = Object.entries(results).map(([checker, result]) => [
@@ -89,7 +89,11 @@ export function checkTraces(paths: readonly string[], flags: TraceFlags, reporte
   return exitCode;
 }
 
-function checkerOf({ checkers: given = '' }: TraceFlags): { name: string; format: TraceFormat; rules: Parameters<typeof withRules>[1] } {
+function chooseTraceChecker({ checkers: given = '' }: TraceFlags): {
+  name: string;
+  format: TraceFormat;
+  rules: Parameters<typeof withRules>[1];
+} {
   const [checker, ...others] = given === '' ? [] : chooseCheckers(given.split(',').map((name) => name.trim()));
   if (checker?.traceFormat !== undefined && others.length === 0)
     return { name: checker.name, format: checker.traceFormat, rules: checker.rules };

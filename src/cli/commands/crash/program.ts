@@ -14,9 +14,9 @@ import {
   serviceOf,
 } from '../../../core/index.ts';
 import { diskOf, type SearchOptions } from '../../../crash/index.ts';
-import { checkerNames, faultSupport, nodeNames, planOf, resolvePlan, subjectsOf } from '../../../run/index.ts';
+import { buildPlan, checkerNames, faultSupport, nodeNames, resolvePlan, resolveSystemAndWorkload } from '../../../run/index.ts';
 import type { CrashFlags } from '../../options/options.ts';
-import { splitList, subjectArguments, subjectOf, worldOf } from '../../options/subject.ts';
+import { chooseCampaignWorld, splitList, subjectArguments, subjectWithoutPlans } from '../../options/subject.ts';
 
 /** The load is small, because more operations would mostly add points that are alike. */
 const load = { concurrency: 2, ratePerSecond: 20 };
@@ -29,7 +29,7 @@ export type CrashProgram = Pick<SearchOptions, 'program' | 'kinds' | 'fileSystem
 
 export async function crashProgramOf({ nemesis, ...flags }: CrashFlags): Promise<CrashProgram> {
   const { run, check, setUp } = flags;
-  const kinds = nemesis === undefined ? undefined : kindsOf(nemesis);
+  const kinds = nemesis === undefined ? undefined : parseCrashKinds(nemesis);
   const fileSystem = flags.fileSystem === 'default' ? undefined : flags.fileSystem;
   if (flags.system !== undefined && (run ?? check ?? setUp) === undefined) return systemProgram(flags, kinds, fileSystem);
   if (run === undefined || check === undefined || flags.system !== undefined)
@@ -42,7 +42,7 @@ export async function crashProgramOf({ nemesis, ...flags }: CrashFlags): Promise
   return { name: 'crash', program: { run, check, ...(setUp && { setUp }) }, kinds: kinds ?? ['kill', 'power-cut'], fileSystem };
 }
 
-function kindsOf(text: string): CrashKind[] {
+function parseCrashKinds(text: string): CrashKind[] {
   const names = splitList(text);
   const unknown = names.length === 0 ? text : names.find((name) => !crashKinds.some((kind) => kind === name));
   if (unknown === undefined) return crashKinds.filter((kind) => names.includes(kind));
@@ -55,12 +55,12 @@ async function systemProgram(
   kinds: CrashKind[] | undefined,
   fileSystem: CrashProgram['fileSystem'],
 ): Promise<CrashProgram> {
-  const suite = await subjectOf(undefined, { ...flags, nemesis: 'none' }, 'local');
+  const suite = await subjectWithoutPlans(undefined, { ...flags, nemesis: 'none' }, 'local');
   const { systems } = suite;
   const [base] = suite.entries;
   if (base === undefined) throw badInput('nothing-to-crash', `--system: ${flags.system} has no workload`);
-  const { system, workload } = subjectsOf(base, systems);
-  const world = worldOf(suite, undefined);
+  const { system, workload } = resolveSystemAndWorkload(base, systems);
+  const world = chooseCampaignWorld(suite, undefined);
   const nodes = fixedNodesOf(system) ?? nodeNames(flags.nodes ?? 1);
   const config = { ...system.config, ...base.system.config };
   const { faults = {} } = system.catalog;
@@ -88,7 +88,7 @@ async function systemProgram(
     // The checkers of a protocol would miss the traces from before the crash.
     checkers: checkerNames(workload.checkers).filter((checker) => !measuring.includes(checker)),
   };
-  const { plan } = resolvePlan(planOf(entry, seed, systems, world), systems);
+  const { plan } = resolvePlan(buildPlan(entry, seed, systems, world), systems);
   const ofServices = nodesWithJobs(plan.system).map((node) => [diskOf(node), serviceOf(system, node).nodes.fileSystem]);
   return {
     name,

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { campaignOf, definitionOf } from '../../../campaign/index.ts';
+import { campaignOf, hashCampaignDefinition } from '../../../campaign/index.ts';
 import { canMountFuse } from '../../../cluster/fuse/index.ts';
 import { removeInside, startGuard } from '../../../cluster/local/index.ts';
 import { badInput, defined, exitCodes, FaultlineError, isCrashViolation, type RunSummary } from '../../../core/index.ts';
@@ -20,7 +20,7 @@ import { parsePositiveDuration, sameArguments } from '../../options/subject.ts';
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { escapeForLog } from '../../output/job-log.ts';
 import { type Progress, withProgress } from '../../output/progress.ts';
-import { campaignReporters, parseReporters, textsOf } from '../../output/reporters.ts';
+import { campaignReporters, formatCampaignTexts, parseReporters } from '../../output/reporters.ts';
 import { crashProgramOf } from './program.ts';
 
 export async function crash(finding: string | undefined, flags: CrashFlags): Promise<number> {
@@ -35,8 +35,8 @@ export async function crash(finding: string | undefined, flags: CrashFlags): Pro
   const canMount = canMountFuse();
   if (canMount !== true) throw new FaultlineError('platform-unsupported', `A program cannot be recorded here: ${canMount}.`);
   const { jobs, shard, seed = 1 } = flags;
-  const command = `crash ${argumentsOf(flags)}`;
-  const definition = definitionOf([], [command, known]);
+  const command = `crash ${formatSearchArguments(flags)}`;
+  const definition = hashCampaignDefinition([], [command, known]);
   const identity = {
     suite: name,
     gated: [],
@@ -81,12 +81,12 @@ export async function crash(finding: string | undefined, flags: CrashFlags): Pro
   // The whole search is the one run of its campaign.
   output.keep([], () => [{ plan: name, seed }]);
   return await output.end(campaignOf(run), false, () =>
-    textsOf((options) => formatCrashSearch(run, (path) => relative('', path), options)),
+    formatCampaignTexts((options) => formatCrashSearch(run, (path) => relative('', path), options)),
   );
 }
 
 /** The options that decide what is tried, without the shard. */
-function argumentsOf(flags: CrashFlags): string {
+function formatSearchArguments(flags: CrashFlags): string {
   const { run, check, setUp, fileSystem, seed, budget, timeout } = flags;
   const own = { '--set-up': setUp, '--run': run, '--check': check, '--file-system': fileSystem, '--seed': seed, '--timeout': timeout };
   return sameArguments(undefined, flags, [...Object.entries(own), ['--budget', budget]]);

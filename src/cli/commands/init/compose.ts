@@ -25,7 +25,7 @@ export function systemAround(path: string, folder: string, name: string, schema:
     `name: ${name}`,
     `compose: ${JSON.stringify(relative(folder, file))}`,
     databases.length === 0 ? '# services:' : 'services:',
-    ...databases.flatMap((database) => linesOf(database, project.written)),
+    ...databases.flatMap((database) => formatDatabaseLines(database, project.written)),
     ...services.flatMap(([each, { buildContext, image }]) =>
       buildContext === undefined
         ? []
@@ -50,7 +50,7 @@ interface Database {
 }
 
 /** A password that is not written in the Compose files may be a secret, so it stays out of this one too. */
-function linesOf({ service, speaks, url }: Database & { readonly service: string }, written: string): string[] {
+function formatDatabaseLines({ service, speaks, url }: Database & { readonly service: string }, written: string): string[] {
   const password = decodeURIComponent(/:([^/:]*)@/.exec(url)?.[1] ?? '');
   if (written.includes(password)) return [`  ${serviceNameOf(service)}: { speaks: ${speaks}, url: '${url.replaceAll("'", '%27')}' }`];
   return [

@@ -1,27 +1,35 @@
 /** The implementation of `faultline sim`, loaded only when the command runs. */
 
-import { definitionOf, gatedEntries, runCampaign, type SimJob, selectionOf, simPreset, strategyOfSeed } from '../../../campaign/index.ts';
+import {
+  gatedEntries,
+  hashCampaignDefinition,
+  runCampaign,
+  type SimJob,
+  selectionOf,
+  simPreset,
+  strategyOfSeed,
+} from '../../../campaign/index.ts';
 import { defined } from '../../../core/index.ts';
 import { type CampaignReport, formatCampaign, quote } from '../../../report/index.ts';
 import { busyJobsOf } from '../../../run/index.ts';
 import { countSeeds } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
-import { measureAnew, partOf, patternOf, scenarioBaseOf, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
+import { exactGrepPattern, measureAnew, partOf, scenarioBaseCommand, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
 import { narrowedTo, narrowsToOne } from '../../options/scenario-entries.ts';
 import { rerunTemplate } from '../../options/shard.ts';
 import { markOldBaselines, simStrategiesOf, strategyOf } from '../../options/strategies.ts';
-import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, subjectOf } from '../../options/subject.ts';
+import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, subjectWithoutPlans } from '../../options/subject.ts';
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { withRelativeDir } from '../../output/job-log.ts';
 import { missedBugHint } from '../../output/missed-bug.ts';
 import { withProgress } from '../../output/progress.ts';
-import { campaignReporters, parseReporters, textsOf } from '../../output/reporters.ts';
+import { campaignReporters, formatCampaignTexts, parseReporters } from '../../output/reporters.ts';
 import { createSeedView } from '../../output/seed-view.ts';
 import { campaignSeeds, drawFirstSeed, seedsToRun } from './seeds.ts';
 
 export async function sim(suite: string | undefined, flags: SimFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
-  const subject = await subjectOf(suite, flags, 'simulated');
+  const subject = await subjectWithoutPlans(suite, flags, 'simulated');
   const entries = markOldBaselines(selectEntries(subject.entries, flags), subject.systems, flags, 'simulated');
   requirePossibleFaults(subject, entries, flags, 'simulated');
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
@@ -41,10 +49,10 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     if (dir !== undefined && entries.length > 1 && !isSingle) return `npx faultline replay ${quote(dir)}`;
     const { entry, seed, explore } = jobOf(job);
     const same = { ...narrowedTo(entry, flags), ...(explore !== strategyOf(entry, flags) && { explore }) };
-    return reproduceSeed(suite, same, seed, isSingle ? undefined : patternOf({ entry, seed }));
+    return reproduceSeed(suite, same, seed, isSingle ? undefined : exactGrepPattern({ entry, seed }));
   };
   const scenarioBase = (job: SimJob): string | undefined =>
-    scenarioBaseOf(suite === undefined ? [] : [suite], { ...flags, world: 'simulated' }, subject.entries, jobOf(job), 'simulated');
+    scenarioBaseCommand(suite === undefined ? [] : [suite], { ...flags, world: 'simulated' }, subject.entries, jobOf(job), 'simulated');
   const gated = gatedEntries(entries, {
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
     world: 'simulated',
@@ -53,7 +61,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   });
   const violationsMax = flags.keepGoing === true ? Number.POSITIVE_INFINITY : Number(flags.bail ?? 1);
   const ending = flags.keepGoing === true ? ' --keep-going' : violationsMax > 1 ? ` --bail ${violationsMax}` : '';
-  const definition = definitionOf(
+  const definition = hashCampaignDefinition(
     entries.map(({ seeds: _, ...entry }) => entry),
     { kind: 'sim', strategy, seeds: allSeeds },
   );
@@ -91,7 +99,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const summary = { ...result.summary, rates: report.rates };
   return await output.end({ ...result, summary, reasons: report.reasons, listed }, hasPage, ({ page }) => {
     const shown = withRelativeDirs({ ...report, ...defined({ page }) });
-    return textsOf((options) => formatCampaign(shown, options) + missedBugHint(flags.bug, shown), flags.verbose);
+    return formatCampaignTexts((options) => formatCampaign(shown, options) + missedBugHint(flags.bug, shown), flags.verbose);
   });
 }
 

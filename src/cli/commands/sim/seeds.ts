@@ -4,7 +4,7 @@ import { badInput, consecutiveRanges, type Shard } from '../../../core/index.ts'
 import { countSeeds, maxSeedCount, parseSeedRanges, type SeedRange, type SuiteEntry } from '../../../suite/index.ts';
 import { DEFAULT_SEEDS } from '../../options/options.ts';
 import { DRAWN_SEED_MAX, emptyShard, requireFewRuns } from '../../options/plan-runs.ts';
-import { shareOf } from '../../options/shard.ts';
+import { countShardRuns } from '../../options/shard.ts';
 
 /** The seeds of all shards, in ascending order without duplicates, so the lowest failing seed comes first. */
 export function campaignSeeds(entries: readonly Pick<SuiteEntry, 'seeds'>[], option: string | undefined): SeedRange[] {
@@ -31,7 +31,7 @@ export function seedsToRun(ranges: readonly SeedRange[], entryCount: number, sha
   const total = countSeeds(ranges);
   if (shard !== undefined) {
     if (shard.index > total) throw emptyShard(shard, total);
-    requireFewRuns(shareOf(total, shard) * entryCount, shard);
+    requireFewRuns(countShardRuns(total, shard) * entryCount, shard);
   } else if (total > maxSeedCount)
     throw badInput('bad-seeds', `--seeds: expected at most ${maxSeedCount} seeds, got ${total}; split the campaign with --shard`);
   const seeds: number[] = [];

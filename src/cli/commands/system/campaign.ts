@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { dirname } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { definitionOf, gatedEntries } from '../../../campaign/index.ts';
+import { gatedEntries, hashCampaignDefinition } from '../../../campaign/index.ts';
 import {
   badInput,
   type ConsistencyLevel,
@@ -147,15 +147,15 @@ function planTest(subject: Subject, invocation: Invocation, env: readonly string
   };
   const known = knownOf(flags, [systemOf(systems, ref)]);
   const entryWith = (seed: number): SuiteEntry =>
-    withKnown(entryOf(test.plan({ options, args, seed, warn, strongestLevel }), ref, flags, env), known);
+    withKnown(planToSuiteEntry(test.plan({ options, args, seed, warn, strongestLevel }), ref, flags, env), known);
   const first = entryWith(firstSeed);
   const seeds = Array.from({ length: flags.testCount }, (_, i) => firstSeed + i);
-  const definition = definitionOf([first], { kind: 'run', world });
+  const definition = hashCampaignDefinition([first], { kind: 'run', world });
   return {
     suite: first.name,
     runs: seeds.map((seed) => ({
       expansion: expandEntry(entryWith(seed), seed, systems, world),
-      reproduce: () => commandOf(subject, invocation, seed, env),
+      reproduce: () => formatRepeatCommand(subject, invocation, seed, env),
     })),
     gated: gatedEntries([first], {
       planned: () => ({ all: seeds.length, here: seeds.length }),
@@ -179,7 +179,7 @@ function strongestLevel(names: readonly string[], option: string): ConsistencyLe
   throw badInput('several-levels', `${option}: expected a level that implies all the others, got ${got}; ${advice}`);
 }
 
-function entryOf(plan: TestPlan, ref: SystemRef, flags: TestFlags, env: readonly string[]): SuiteEntry {
+function planToSuiteEntry(plan: TestPlan, ref: SystemRef, flags: TestFlags, env: readonly string[]): SuiteEntry {
   const { name, nodes, args = [], config = {}, workload, load = {}, phases = {}, limits = {}, faults } = plan;
   const figures = figureLimits(flags);
   return {
@@ -206,7 +206,7 @@ function figureLimits(flags: TestFlags): Map<string, FigureLimit> {
 }
 
 /** The command that repeats one run. Variables are given by name, because their values are not stored. */
-function commandOf({ word }: Subject, { given, args, flags }: Invocation, seed: number, env: readonly string[]): string {
+function formatRepeatCommand({ word }: Subject, { given, args, flags }: Invocation, seed: number, env: readonly string[]): string {
   const each = (option: string, values: readonly string[]): string[] => values.flatMap((value) => [option, value]);
   const words = [
     word,

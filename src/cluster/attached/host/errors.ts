@@ -25,7 +25,7 @@ export function notStarted(settings: HostSettings, code: string | undefined): Fa
   const reason = code === 'ENOENT' ? 'was not found' : `could not be started (${code})`;
   return badInput(
     'exec-missing',
-    `cannot reach ${settings.label}: ${programOf(settings)} ${reason} in ${settings.cwd}. Install it, or correct \`exec\``,
+    `cannot reach ${settings.label}: ${quotedProgramName(settings)} ${reason} in ${settings.cwd}. Install it, or correct \`exec\``,
   );
 }
 
@@ -149,7 +149,7 @@ function repairAdvice(lines: readonly string[]): string {
 function describeEnding(settings: HostSettings, ending: Ending): string {
   switch (ending.type) {
     case 'exit':
-      return `${programOf(settings)} ended with ${ending.signal ?? `exit code ${ending.code}`}`;
+      return `${quotedProgramName(settings)} ended with ${ending.signal ?? `exit code ${ending.code}`}`;
     case 'silent':
       return `it has not answered for ${LEASE_MS / 1000} s`;
     case 'expired':
@@ -163,7 +163,7 @@ function describeEnding(settings: HostSettings, ending: Ending): string {
   }
 }
 
-function programOf({ exec, program = exec[0] }: HostSettings): string {
+function quotedProgramName({ exec, program = exec[0] }: HostSettings): string {
   return `\`${basename(program ?? '')}\``;
 }
 

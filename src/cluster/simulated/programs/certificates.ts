@@ -25,7 +25,7 @@ const problems = {
 };
 
 /** The certificates that one side shows, its own first. Like OpenSSL, it completes a single certificate from its `ca`. */
-export function chainOf({ cert, ca }: Credentials): string[] {
+export function certificateChain({ cert, ca }: Credentials): string[] {
   const given = certificatesIn(Array.isArray(cert) ? cert[0] : cert);
   return given.length === 1 ? pathFrom(given[0] as string, certificatesIn(ca)) : given;
 }

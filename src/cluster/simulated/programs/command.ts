@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { type LaunchCommand, orUndefined, type Plan, type ResolvedService, type ResolvedSystem } from '../../../core/index.ts';
 import { launchOf } from './layout.ts';
-import { type Invocation, isNpm, scriptOf, wordsOf } from './package-scripts.ts';
+import { type Invocation, isNpm, resolvePackageScript, splitSimpleCommand } from './package-scripts.ts';
 
 /** A launch command that starts a Node script. */
 export interface NodeCommand {
@@ -54,7 +54,8 @@ export function nodeCommandOf(
   if (Object.keys(sidecars).length > 0) return 'its nodes have sidecars';
   let invocation: Invocation | string = { words: [file, ...args], env, folder: cwd };
   for (let depth = 0; typeof invocation !== 'string' && isNpm(invocation.words[0] ?? ''); depth += 1)
-    invocation = depth < SCRIPT_DEPTH_MAX ? scriptOf(invocation) : 'its `launch` runs scripts of package.json that run each other';
+    invocation =
+      depth < SCRIPT_DEPTH_MAX ? resolvePackageScript(invocation) : 'its `launch` runs scripts of package.json that run each other';
   return typeof invocation === 'string' ? invocation : parseNodeCommand(invocation, read);
 }
 
@@ -66,7 +67,7 @@ function parseNodeCommand({ words: given, env, folder }: Invocation, read: ReadF
     return `its \`launch\` starts ${program}, which is not Node`;
   let runner = typeScriptRunners.exec(basename(program))?.[1];
   if (/node_modules\/(\.bin\/)?(tsx|ts-node)(\/|$)/.test(words[0] ?? '')) runner = typeScriptRunners.exec(words.shift() ?? '')?.[1];
-  words.unshift(...(wordsOf(env['NODE_OPTIONS'] ?? '') ?? []));
+  words.unshift(...(splitSimpleCommand(env['NODE_OPTIONS'] ?? '') ?? []));
   const preloads: string[] = [];
   const ofFiles: Record<string, string> = {};
   let project: string | undefined;

@@ -86,10 +86,10 @@ function compileCommonJs(file: string, source: string): Compiled {
     const tree = parse(source, { ecmaVersion: 'latest', allowReturnOutsideFunction: true });
     walk(tree, (node) => editImportExpression(node, edits));
   }
-  return { format: 'commonjs', script: scriptOf(file, 'function (exports, require, module, __filename, __dirname, $fl) {', edits) };
+  return { format: 'commonjs', script: compileScript(file, 'function (exports, require, module, __filename, __dirname, $fl) {', edits) };
 }
 
-function scriptOf(filename: string, head: string, edits: Edits): Script {
+function compileScript(filename: string, head: string, edits: Edits): Script {
   // The head shares the first line, because a debugger counts lines without the offset of a script.
   return new Script(`(${head}${edits.apply()}\n})`, { filename, columnOffset: -head.length - 1 });
 }
@@ -128,7 +128,7 @@ function compileModule(file: string, source: string): CompiledModule {
   const head = `(${outer}) => ${isAsync ? 'async ' : ''}function* ($fl) {'use strict';${variables}$fl.define({${getters}},[${setters}]);yield;`;
   return {
     format: 'module',
-    script: scriptOf(file, head, edits),
+    script: compileScript(file, head, edits),
     isAsync,
     requests,
     imports: [...imports.values()],
@@ -149,19 +149,20 @@ function readDeclarations(tree: Program, edits: Edits) {
     if (node.type === 'ImportDeclaration') {
       const request = requestOf(node.source);
       for (const each of node.specifiers) {
-        const name = each.type === 'ImportSpecifier' ? nameOf(each.imported) : each.type === 'ImportDefaultSpecifier' ? 'default' : '*';
+        const name =
+          each.type === 'ImportSpecifier' ? specifierName(each.imported) : each.type === 'ImportDefaultSpecifier' ? 'default' : '*';
         imports.set(each.local.name, { request, name });
       }
       edits.replace(node.start, node.end, ';');
     } else if (node.type === 'ExportAllDeclaration') {
       const request = requestOf(node.source);
-      if (node.exported) exports.set(nameOf(node.exported), { request, name: '*' });
+      if (node.exported) exports.set(specifierName(node.exported), { request, name: '*' });
       else stars.push(request);
       edits.replace(node.start, node.end, ';');
     } else if (node.type === 'ExportNamedDeclaration') {
       const request = node.source ? requestOf(node.source) : undefined;
       for (const { local, exported } of node.specifiers)
-        exports.set(nameOf(exported), request === undefined ? nameOf(local) : { request, name: nameOf(local) });
+        exports.set(specifierName(exported), request === undefined ? specifierName(local) : { request, name: specifierName(local) });
       for (const name of declaredBy(node.declaration)) exports.set(name, name);
       edits.replace(node.start, node.declaration?.start ?? node.end, ';');
     } else if (node.type === 'ExportDefaultDeclaration') {
@@ -174,7 +175,7 @@ function readDeclarations(tree: Program, edits: Edits) {
   return { requests, imports, exports, stars };
 }
 
-function nameOf(node: Identifier | Literal): string {
+function specifierName(node: Identifier | Literal): string {
   return node.type === 'Identifier' ? node.name : String(node.value);
 }
 

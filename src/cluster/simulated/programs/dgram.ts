@@ -8,7 +8,7 @@ import type { NodeId } from '../../../core/index.ts';
 import { type LinkDecision, UNDESCRIBED } from '../../../network/index.ts';
 import { Latencies } from '../peer-network.ts';
 import { lookup, outsideAdvice } from './dns.ts';
-import { bytesOf, wrongType } from './fs-values.ts';
+import { encodeData, wrongType } from './fs-values.ts';
 import { LOOPBACK } from './layout.ts';
 import type { Network } from './network.ts';
 import { nodeError, socketError } from './refusals.ts';
@@ -160,7 +160,7 @@ class UdpSocket extends EventEmitter {
   }
 
   connect(port: unknown, ...rest: unknown[]): void {
-    const remotePort = portOf(port);
+    const remotePort = validateDatagramPort(port);
     if (this.#isConnecting || this.#remote !== undefined) throw nodeError(Error, 'ERR_SOCKET_DGRAM_IS_CONNECTED', 'Already connected');
     if (typeof rest.at(-1) === 'function') this.once('connect', rest.pop() as () => void);
     this.#isConnecting = true;
@@ -182,12 +182,12 @@ class UdpSocket extends EventEmitter {
     const done = typeof rest.at(-1) === 'function' ? (rest.pop() as Callback) : undefined;
     const hasRange = typeof rest[1] === 'number' && (this.#remote !== undefined || rest.length > 2);
     const [offset = 0, length] = (hasRange ? rest.splice(0, 2) : []) as number[];
-    const whole = Buffer.concat((Array.isArray(message) ? message : [message]).map((part) => bytesOf(part, 'utf8', 'buffer')));
+    const whole = Buffer.concat((Array.isArray(message) ? message : [message]).map((part) => encodeData(part, 'utf8', 'buffer')));
     if (offset + (length ?? 0) > whole.length)
       throw nodeError(RangeError, 'ERR_BUFFER_OUT_OF_BOUNDS', '"length" is outside of buffer bounds');
     const bytes = whole.subarray(offset, length === undefined ? undefined : offset + length);
     if (this.#remote !== undefined && rest.length > 0) throw nodeError(Error, 'ERR_SOCKET_DGRAM_IS_CONNECTED', 'Already connected');
-    const port = this.#remote?.port ?? portOf(rest[0]);
+    const port = this.#remote?.port ?? validateDatagramPort(rest[0]);
     this.#whenBound(this.#remote?.address ?? rest[1], (error, address) => {
       const failure = error ?? (bytes.length > DATAGRAM_BYTES_MAX ? udpError('send', 'EMSGSIZE', { address, port }) : null);
       if (failure === null) this.#datagrams.send(this.#boot, this.#local?.port ?? 0, port, bytes, () => this.#refused(port));
@@ -302,7 +302,7 @@ class UdpSocket extends EventEmitter {
   }
 }
 
-function portOf(value: unknown): number {
+function validateDatagramPort(value: unknown): number {
   const port = typeof value === 'string' || typeof value === 'number' ? Number(value) : Number.NaN;
   if (Number.isInteger(port) && port > 0 && port < 65_536) return port;
   throw nodeError(RangeError, 'ERR_SOCKET_BAD_PORT', `Port should be > 0 and < 65536. Received ${String(value)}.`);

@@ -59,7 +59,8 @@ export function createFetch(boot: RunningProcess): typeof fetch {
     const headers: Record<string, string> = { ...type, ...defaultHeaders, ...Object.fromEntries(request.headers) };
     delete headers['host'];
     let body: Exchange['body'] = text === undefined ? undefined : Buffer.from(text);
-    if (request.body !== null) body = Symbol.asyncIterator in Object(init?.body) ? request.body : await bodyOf(boot, request, headers);
+    if (request.body !== null)
+      body = Symbol.asyncIterator in Object(init?.body) ? request.body : await readSeededBody(boot, request, headers);
     let exchange: Exchange = { url: new URL(request.url), method: request.method, headers, body, signal };
     for (let count = 0; ; count += 1) {
       const agent = Reflect.get(agents, exchange.url.protocol);
@@ -92,7 +93,7 @@ function afterRedirect(exchange: Exchange, status: number, url: URL): Exchange {
 }
 
 /** The boundary of a form is random, so it is replaced by one of the seed. */
-async function bodyOf(boot: RunningProcess, request: Request, headers: Record<string, string>): Promise<Buffer> {
+async function readSeededBody(boot: RunningProcess, request: Request, headers: Record<string, string>): Promise<Buffer> {
   const bytes = Buffer.from(await request.arrayBuffer());
   const [boundary] = /-+formdata-undici-\d+/.exec(headers['content-type'] ?? '') ?? [];
   if (boundary === undefined) return bytes;
@@ -106,7 +107,7 @@ function failed(cause: unknown, message = 'fetch failed'): TypeError {
 }
 
 /** Node's `fetch` has its own code for a connection that the other side closes. */
-function causeOf(error: Error): Error {
+function translateSocketError(error: Error): Error {
   const isClosed = Reflect.get(error, 'code') === 'ECONNRESET' && !('syscall' in error);
   return isClosed ? Object.assign(new Error('other side closed'), { name: 'SocketError', code: 'UND_ERR_SOCKET' }) : error;
 }
@@ -129,10 +130,10 @@ function send(agent: http.Agent | undefined, { url, method, headers, body, signa
     signal?.addEventListener('abort', abort);
     request.on('close', () => signal?.removeEventListener('abort', abort));
     request.on('timeout', () => request.destroy(Object.assign(new Error('Headers Timeout Error'), { code: 'UND_ERR_HEADERS_TIMEOUT' })));
-    request.on('error', (error) => reject(failed(causeOf(error))));
+    request.on('error', (error) => reject(failed(translateSocketError(error))));
     if (!(body instanceof ReadableStream)) return void request.end(body);
     request.useChunkedEncodingByDefault = true;
-    pipeline(body, request, (error) => error && reject(failed(causeOf(error))));
+    pipeline(body, request, (error) => error && reject(failed(translateSocketError(error))));
   });
 }
 
@@ -188,7 +189,9 @@ function streamOf(message: http.IncomingMessage, signal: AbortSignal | undefined
         // An abort also discards a body that has arrived but is unread. One signal may serve any number of requests.
         if (signal instanceof EventTarget) setMaxListeners(Number.POSITIVE_INFINITY, signal);
         signal?.addEventListener('abort', () => controller.error(signal.reason));
-        message.on('error', (error) => controller.error(signal?.aborted === true ? signal.reason : failed(causeOf(error), 'terminated')));
+        message.on('error', (error) =>
+          controller.error(signal?.aborted === true ? signal.reason : failed(translateSocketError(error), 'terminated')),
+        );
       },
       pull: () => void message.resume(),
       cancel: () => void message.destroy(),

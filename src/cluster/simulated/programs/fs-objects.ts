@@ -4,7 +4,7 @@ import realFs, { type Dirent } from 'node:fs';
 import { createInterface, type Interface } from 'node:readline';
 import type { Boot } from './boot.ts';
 import { type FileOperations, PIECE_BYTES } from './fs-operations.ts';
-import { expectNotAborted, type Options, optionsOf } from './fs-values.ts';
+import { expectNotAborted, type Options, parseFileOptions } from './fs-values.ts';
 import { nodeError } from './refusals.ts';
 
 export interface FsForms {
@@ -60,7 +60,7 @@ export class FileHandle extends EventEmitter {
 
   async writeFile(data: unknown, given?: unknown): Promise<void> {
     if (!FileHandle.isChunked(data)) return void (await this.#call('writeFile', [data, given, PIECE_BYTES]));
-    const options = optionsOf(given);
+    const options = parseFileOptions(given);
     for await (const chunk of data) await this.#call('writeFile', [chunk, { ...options, flush: false }, PIECE_BYTES]);
     expectNotAborted(options);
     if (options['flush'] === true) await this.#call('fsync', []);
@@ -71,11 +71,11 @@ export class FileHandle extends EventEmitter {
   }
 
   createReadStream(options?: unknown): realFs.ReadStream {
-    return (this.#forms.boot.builtin('fs') as typeof realFs).createReadStream('', { ...optionsOf(options), fd: this } as never);
+    return (this.#forms.boot.builtin('fs') as typeof realFs).createReadStream('', { ...parseFileOptions(options), fd: this } as never);
   }
 
   createWriteStream(options?: unknown): realFs.WriteStream {
-    return (this.#forms.boot.builtin('fs') as typeof realFs).createWriteStream('', { ...optionsOf(options), fd: this } as never);
+    return (this.#forms.boot.builtin('fs') as typeof realFs).createWriteStream('', { ...parseFileOptions(options), fd: this } as never);
   }
 
   readLines(options?: unknown): Interface {
@@ -174,7 +174,7 @@ type StreamClass = (this: object, path: unknown, options: unknown) => object;
 function streamClass(real: typeof realFs.ReadStream | typeof realFs.WriteStream, fs: object): StreamClass {
   function Stream(this: object, path: unknown, given: unknown): object {
     if (!(this instanceof real)) return Reflect.construct(Stream, [path, given]);
-    const options = optionsOf(given);
+    const options = parseFileOptions(given);
     const { fd } = options;
     const source = fd instanceof FileHandle ? throughHandle(fd, fs) : { fs: options['fs'] ?? fs };
     Reflect.apply(real, this, [path, { ...options, ...source }]);

@@ -7,22 +7,22 @@ import { posix } from 'node:path';
 import type { Inode } from './file-system.ts';
 import {
   asBigints,
-  bytesOf,
+  createDirent,
+  createStats,
   descriptorOf,
+  encodeData,
   encoded,
-  entryOf,
   expectNotAborted,
-  flagsOf,
-  integerOf,
   millisecondsOf,
   modeOf,
   type Options,
-  optionsOf,
-  pathOf,
-  positionOf,
+  parseFileOptions,
+  parseFilePosition,
+  parseOpenFlags,
   type Stats,
-  statsOf,
-  viewOf,
+  validateBuffer,
+  validateInteger,
+  validatePath,
   wrongType,
 } from './fs-values.ts';
 import { nodeError } from './refusals.ts';
@@ -52,7 +52,7 @@ export class FileOperations {
 
   open(file: unknown, flags?: unknown, mode?: unknown): Steps<number> {
     const path = this.#path(file);
-    const bits = flagsOf(flags ?? 'r');
+    const bits = parseOpenFlags(flags ?? 'r');
     const permissions = modeOf(mode, 0o666);
     return this.#call((bits & (O_CREAT | O_TRUNC)) === 0 ? 'look' : 'name', 'open', [path], () =>
       this.#calls.open(path, bits, permissions),
@@ -67,7 +67,7 @@ export class FileOperations {
   /** `rest`: offset, length and position, or an object with them. */
   *read(fd: unknown, buffer: unknown, ...rest: unknown[]): Steps<number> {
     const descriptor = descriptorOf(fd);
-    const { bytes, position } = rangeOf(viewOf(buffer), rest);
+    const { bytes, position } = parseBufferRange(validateBuffer(buffer), rest);
     const read = yield* this.#call('look', 'read', [], () =>
       bytes.length === 0 ? bytes : this.#calls.read(descriptor, bytes.length, position),
     );
@@ -76,7 +76,7 @@ export class FileOperations {
   }
 
   *readv(fd: unknown, buffers: unknown, position?: unknown): Steps<number> {
-    const views = viewsOf(buffers);
+    const views = validateBuffers(buffers);
     const all = new Uint8Array(views.reduce((sum, { length }) => sum + length, 0));
     const count = yield* this.read(fd, all, 0, all.length, position);
     let left = all.subarray(0, count);
@@ -90,8 +90,9 @@ export class FileOperations {
   /** `rest`: as for `read`, or the position and encoding of a string. */
   *write(fd: unknown, data: unknown, ...rest: unknown[]): Steps<number> {
     const descriptor = descriptorOf(fd);
-    const all = bytesOf(data, rest[1], 'buffer');
-    const { bytes, position } = typeof data === 'string' ? { bytes: all, position: positionOf(rest[0]) } : rangeOf(all, rest);
+    const all = encodeData(data, rest[1], 'buffer');
+    const { bytes, position } =
+      typeof data === 'string' ? { bytes: all, position: parseFilePosition(rest[0]) } : parseBufferRange(all, rest);
     const writes = this.#calls.writesOf(descriptor);
     let mark: ReturnType<SystemCalls['mark']>;
     const count = yield* this.#call(writes === 'none' ? 'look' : 'write', 'write', [], () => {
@@ -104,7 +105,7 @@ export class FileOperations {
   }
 
   writev(fd: unknown, buffers: unknown, position?: unknown): Steps<number> {
-    return this.write(fd, Buffer.concat(viewsOf(buffers)), { position });
+    return this.write(fd, Buffer.concat(validateBuffers(buffers)), { position });
   }
 
   fsync(fd: unknown): Steps<void> {
@@ -117,17 +118,17 @@ export class FileOperations {
 
   ftruncate(fd: unknown, length?: unknown): Steps<void> {
     const descriptor = descriptorOf(fd);
-    const size = lengthOf(length);
+    const size = validateLength(length);
     return this.#call('write', 'ftruncate', [], () => this.#calls.truncate(descriptor, size));
   }
 
   truncate(file: unknown, length?: unknown): Steps<void> {
-    const size = lengthOf(length);
+    const size = validateLength(length);
     return this.#using(file, 'r+', undefined, (descriptor) => this.ftruncate(descriptor, size));
   }
 
   *readFile(file: unknown, given?: unknown): Steps<Buffer | string> {
-    const options = optionsOf(given);
+    const options = parseFileOptions(given);
     const bytes = yield* this.#using(file, options['flag'] ?? 'r', undefined, (descriptor) =>
       this.#call('look', 'read', [], () => {
         expectNotAborted(options);
@@ -139,16 +140,16 @@ export class FileOperations {
   }
 
   writeFile(file: unknown, data: unknown, given?: unknown, pieceBytes?: number): Steps<void> {
-    return this.#writeFile(file, data, optionsOf(given), 'w', pieceBytes);
+    return this.#writeFile(file, data, parseFileOptions(given), 'w', pieceBytes);
   }
 
   appendFile(file: unknown, data: unknown, given?: unknown, pieceBytes?: number): Steps<void> {
-    return this.#writeFile(file, data, optionsOf(given), 'a', pieceBytes);
+    return this.#writeFile(file, data, parseFileOptions(given), 'a', pieceBytes);
   }
 
   *copyFile(source: unknown, destination: unknown, mode?: unknown): Steps<void> {
     const paths = [this.#path(source, 'src'), this.#path(destination, 'dest')] as const;
-    const flag = (integerOf(mode ?? 0, 'mode', 0, 7) & COPYFILE_EXCL) === 0 ? 'w' : 'wx';
+    const flag = (validateInteger(mode ?? 0, 'mode', 0, 7) & COPYFILE_EXCL) === 0 ? 'w' : 'wx';
     const inode = yield* this.#call('look', 'copyfile', paths, () => this.#calls.inode(paths[0]));
     if (flag === 'w' && this.#inodeIfAny(paths[1], true) === inode) return;
     try {
@@ -162,7 +163,7 @@ export class FileOperations {
   *cp(source: unknown, destination: unknown, given?: unknown): Steps<void> {
     const from = this.#path(source, 'src');
     const to = this.#path(destination, 'dest');
-    const options = optionsOf(given);
+    const options = parseFileOptions(given);
     const { recursive, force = true, errorOnExist, dereference, filter, preserveTimestamps } = options;
     const isWanted = typeof filter === 'function' ? filter(from, to) : true;
     if (typeof Object(isWanted).then === 'function') this.#calls.boot.refuse('fs.cp with an asynchronous filter');
@@ -189,20 +190,20 @@ export class FileOperations {
   }
 
   stat(file: unknown, given?: unknown): Steps<Stats | undefined> {
-    return this.#stat('stat', this.#path(file), optionsOf(given));
+    return this.#stat('stat', this.#path(file), parseFileOptions(given));
   }
 
   lstat(file: unknown, given?: unknown): Steps<Stats | undefined> {
-    return this.#stat('lstat', this.#path(file), optionsOf(given));
+    return this.#stat('lstat', this.#path(file), parseFileOptions(given));
   }
 
   fstat(fd: unknown, given?: unknown): Steps<Stats | undefined> {
-    return this.#stat('fstat', descriptorOf(fd), optionsOf(given));
+    return this.#stat('fstat', descriptorOf(fd), parseFileOptions(given));
   }
 
   *statfs(file: unknown, given?: unknown): Steps<object> {
     const path = this.#path(file);
-    const { bigint } = optionsOf(given);
+    const { bigint } = parseFileOptions(given);
     yield* this.#call('look', 'statfs', [path], () => this.#calls.inode(path));
     const blocks = 2 * FREE_BLOCKS;
     const free = Math.min(FREE_BLOCKS, this.#calls.files.disk.space.freeCount);
@@ -212,7 +213,7 @@ export class FileOperations {
 
   access(file: unknown, mode?: unknown): Steps<void> {
     const path = this.#path(file);
-    const bits = integerOf(mode ?? 0, 'mode', 0, 7);
+    const bits = validateInteger(mode ?? 0, 'mode', 0, 7);
     return this.#call('look', 'access', [path], () => this.#calls.access(path, bits));
   }
 
@@ -255,13 +256,13 @@ export class FileOperations {
 
   realpath(file: unknown, given?: unknown): Steps<string | Buffer> {
     const path = this.#path(file);
-    const options = optionsOf(given);
+    const options = parseFileOptions(given);
     return this.#call('look', 'realpath', [path], () => encoded(this.#calls.realpath(path), options));
   }
 
   readlink(file: unknown, given?: unknown): Steps<string | Buffer> {
     const path = this.#path(file);
-    const options = optionsOf(given);
+    const options = parseFileOptions(given);
     return this.#call('look', 'readlink', [path], () => encoded(this.#calls.readlink(path), options));
   }
 
@@ -288,7 +289,7 @@ export class FileOperations {
   /** With `recursive`, returns the first directory that it has made. */
   mkdir(file: unknown, given?: unknown): Steps<string | undefined> {
     const path = this.#path(file);
-    const options = typeof given === 'number' || typeof given === 'string' ? { mode: given } : optionsOf(given);
+    const options = typeof given === 'number' || typeof given === 'string' ? { mode: given } : parseFileOptions(given);
     const mode = modeOf(options['mode'], 0o777);
     const withParents = (directory: string): string | undefined => {
       if (this.#calls.inodeIfAny(directory, true)?.type === S_IFDIR) return undefined;
@@ -303,7 +304,7 @@ export class FileOperations {
 
   *mkdtemp(prefix: unknown, given?: unknown): Steps<string | Buffer> {
     const start = this.#path(prefix, 'prefix');
-    const options = optionsOf(given);
+    const options = parseFileOptions(given);
     const letters = Array.from({ length: 6 }, () => TEMPORARY_LETTERS[Math.floor(this.#draw() * TEMPORARY_LETTERS.length)]);
     const path = start + letters.join('');
     yield* this.#call('name', 'mkdtemp', [`${start}XXXXXX`], () => this.#calls.mkdir(path, 0o700));
@@ -312,13 +313,13 @@ export class FileOperations {
 
   rmdir(file: unknown, given?: unknown): Steps<void> {
     const path = this.#path(file);
-    if (optionsOf(given)['recursive'] === true && this.#inodeIfAny(path, false)?.type === S_IFDIR) return this.rm(path, given);
+    if (parseFileOptions(given)['recursive'] === true && this.#inodeIfAny(path, false)?.type === S_IFDIR) return this.rm(path, given);
     return this.#call('name', 'rmdir', [path], () => this.#calls.rmdir(path));
   }
 
   *rm(file: unknown, given?: unknown): Steps<void> {
     const path = this.#path(file);
-    const { recursive, force } = optionsOf(given);
+    const { recursive, force } = parseFileOptions(given);
     try {
       const inode = yield* this.#inode('lstat', path);
       if (inode.type !== S_IFDIR) return yield* this.unlink(path);
@@ -331,12 +332,12 @@ export class FileOperations {
   }
 
   readdir(file: unknown, given?: unknown): Steps<unknown[]> {
-    return this.#readdir(this.#path(file), optionsOf(given), 'scandir');
+    return this.#readdir(this.#path(file), parseFileOptions(given), 'scandir');
   }
 
   /** Returns all entries at once. */
   opendir(file: unknown, given?: unknown): Steps<Dirent[]> {
-    return this.#readdir(this.#path(file), { ...optionsOf(given), withFileTypes: true }, 'opendir') as Steps<Dirent[]>;
+    return this.#readdir(this.#path(file), { ...parseFileOptions(given), withFileTypes: true }, 'opendir') as Steps<Dirent[]>;
   }
 
   *#readdir(path: string, options: Options, syscall: string): Steps<unknown[]> {
@@ -346,7 +347,7 @@ export class FileOperations {
       const parent = directory === '' ? path : posix.join(path, directory);
       for (const [name, inode] of yield* this.#list(parent, syscall)) {
         const inner = posix.join(directory, name);
-        found.push(options['withFileTypes'] === true ? entryOf(encoded(name, options), inode, parent) : encoded(inner, options));
+        found.push(options['withFileTypes'] === true ? createDirent(encoded(name, options), inode, parent) : encoded(inner, options));
         if (options['recursive'] === true && inode.type === S_IFDIR) directories.push(inner);
       }
     }
@@ -358,7 +359,7 @@ export class FileOperations {
   }
 
   *#writeFile(file: unknown, data: unknown, options: Options, flag: string, pieceBytes: unknown): Steps<void> {
-    const bytes = bytesOf(data, options.encoding);
+    const bytes = encodeData(data, options.encoding);
     if (options.signal?.aborted === true) yield 'look';
     expectNotAborted(options);
     const length = pieceBytes === PIECE_BYTES ? PIECE_BYTES : bytes.length;
@@ -389,7 +390,7 @@ export class FileOperations {
 
   *#stat(syscall: string, of: string | number, options: Options): Steps<Stats | undefined> {
     try {
-      return statsOf(this.#calls.boot, yield* this.#inode(syscall, of), options);
+      return createStats(this.#calls.boot, yield* this.#inode(syscall, of), options);
     } catch (error) {
       if (options['throwIfNoEntry'] === false && ['ENOENT', 'ENOTDIR'].includes(Object(error).code)) return undefined;
       throw error;
@@ -416,7 +417,7 @@ export class FileOperations {
   }
 
   #path(value: unknown, name?: string): string {
-    return pathOf(this.#calls.boot, value, name);
+    return validatePath(this.#calls.boot, value, name);
   }
 
   #absolute(path: string): string {
@@ -424,18 +425,21 @@ export class FileOperations {
   }
 }
 
-function rangeOf(view: Uint8Array, [first, second, third]: readonly unknown[]): { bytes: Uint8Array; position: number | undefined } {
+function parseBufferRange(
+  view: Uint8Array,
+  [first, second, third]: readonly unknown[],
+): { bytes: Uint8Array; position: number | undefined } {
   const given = typeof first === 'object' && first !== null ? (first as Options) : { offset: first, length: second, position: third };
-  const offset = integerOf(given['offset'] ?? 0, 'offset', 0, view.length);
-  const length = integerOf(given['length'] ?? view.length - offset, 'length', 0, view.length - offset);
-  return { bytes: view.subarray(offset, offset + length), position: positionOf(given['position']) };
+  const offset = validateInteger(given['offset'] ?? 0, 'offset', 0, view.length);
+  const length = validateInteger(given['length'] ?? view.length - offset, 'length', 0, view.length - offset);
+  return { bytes: view.subarray(offset, offset + length), position: parseFilePosition(given['position']) };
 }
 
-function viewsOf(buffers: unknown): Uint8Array[] {
+function validateBuffers(buffers: unknown): Uint8Array[] {
   if (!Array.isArray(buffers)) throw wrongType('buffers', 'an ArrayBufferView[]', buffers);
-  return buffers.map((buffer) => viewOf(buffer, 'buffers'));
+  return buffers.map((buffer) => validateBuffer(buffer, 'buffers'));
 }
 
-function lengthOf(length: unknown): number {
-  return Math.max(0, integerOf(length ?? 0, 'len', Number.MIN_SAFE_INTEGER));
+function validateLength(length: unknown): number {
+  return Math.max(0, validateInteger(length ?? 0, 'len', Number.MIN_SAFE_INTEGER));
 }

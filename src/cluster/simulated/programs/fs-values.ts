@@ -23,7 +23,7 @@ function wrongValue(name: string, value: unknown, reason = 'is invalid'): Error 
   return nodeError(TypeError, 'ERR_INVALID_ARG_VALUE', `The argument '${name}' ${reason}. Received ${inspect(value)}`);
 }
 
-export function pathOf(boot: Boot, value: unknown, name = 'path'): string {
+export function validatePath(boot: Boot, value: unknown, name = 'path'): string {
   const path = value instanceof URL ? fileURLToPath(value) : types.isUint8Array(value) ? Buffer.from(value).toString() : value;
   if (typeof path !== 'string') throw wrongType(name, 'of type string or an instance of Buffer or URL', value);
   if (path.includes('\0')) throw wrongValue(name, value, 'must be a string, Uint8Array, or URL without null bytes');
@@ -32,7 +32,7 @@ export function pathOf(boot: Boot, value: unknown, name = 'path'): string {
   return path;
 }
 
-export function integerOf(value: unknown, name: string, least = 0, most: number = Number.MAX_SAFE_INTEGER): number {
+export function validateInteger(value: unknown, name: string, least = 0, most: number = Number.MAX_SAFE_INTEGER): number {
   if (typeof value !== 'number') throw wrongType(name, 'of type number', value);
   if (Number.isInteger(value) && value >= least && value <= most) return value;
   const range = Number.isInteger(value) ? `>= ${least} && <= ${most}` : 'an integer';
@@ -40,17 +40,17 @@ export function integerOf(value: unknown, name: string, least = 0, most: number 
 }
 
 export function descriptorOf(value: unknown): number {
-  return integerOf(value, 'fd', 0, 2 ** 31 - 1);
+  return validateInteger(value, 'fd', 0, 2 ** 31 - 1);
 }
 
 /** Undefined: the position of the descriptor. */
-export function positionOf(value: unknown): number | undefined {
+export function parseFilePosition(value: unknown): number | undefined {
   const position = typeof value === 'bigint' ? Number(value) : value;
   return typeof position === 'number' && Number.isInteger(position) && position >= 0 ? position : undefined;
 }
 
 export function modeOf(value: unknown, usual?: number): number {
-  if (typeof value !== 'string') return integerOf(value ?? usual, 'mode', 0, 2 ** 32 - 1);
+  if (typeof value !== 'string') return validateInteger(value ?? usual, 'mode', 0, 2 ** 32 - 1);
   if (!/^[0-7]+$/.test(value)) throw wrongValue('mode', value, 'must be a 32-bit unsigned integer or an octal string');
   return Number.parseInt(value, 8);
 }
@@ -63,7 +63,7 @@ const flagsOfLetter: Readonly<Record<string, number>> = {
   s: O_SYNC,
 };
 
-export function flagsOf(value: unknown): number {
+export function parseOpenFlags(value: unknown): number {
   if (typeof value === 'number') return value;
   if (typeof value !== 'string' || !/^(r|rs|sr|w|wx|xw|a|ax|xa|as|sa)\+?$/.test(value)) throw wrongValue('flags', value);
   const flags = [...value].reduce((sum, letter) => sum | (flagsOfLetter[letter] ?? 0), 0);
@@ -71,7 +71,7 @@ export function flagsOf(value: unknown): number {
 }
 
 /** A string stands for the encoding. */
-export function optionsOf(value: unknown): Options {
+export function parseFileOptions(value: unknown): Options {
   if (value === undefined || value === null || typeof value === 'function') return {};
   if (typeof value !== 'string' && typeof value !== 'object') throw wrongType('options', 'one of type string or object', value);
   const options = (typeof value === 'string' ? { encoding: value } : value) as Options;
@@ -81,15 +81,15 @@ export function optionsOf(value: unknown): Options {
 }
 
 /** Shares the memory of a view. */
-export function viewOf(value: unknown, name = 'buffer'): Uint8Array {
+export function validateBuffer(value: unknown, name = 'buffer'): Uint8Array {
   if (!ArrayBuffer.isView(value)) throw wrongType(name, 'an instance of Buffer, TypedArray, or DataView', value);
   return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
 }
 
-export function bytesOf(value: unknown, encoding: unknown, name = 'data'): Uint8Array {
+export function encodeData(value: unknown, encoding: unknown, name = 'data'): Uint8Array {
   if (typeof value === 'string') return Buffer.from(value, typeof encoding === 'string' ? (encoding as BufferEncoding) : 'utf8');
   if (!ArrayBuffer.isView(value)) throw wrongType(name, 'of type string or an instance of Buffer, TypedArray, or DataView', value);
-  return viewOf(value);
+  return validateBuffer(value);
 }
 
 /** A name or path in the encoding that the program has asked for. */
@@ -136,7 +136,7 @@ export class Stats {
 const USER_ID = 1000;
 const BLOCK_BYTES = 4096;
 
-export function statsOf(boot: Boot, inode: Inode, { bigint }: Options): Stats {
+export function createStats(boot: Boot, inode: Inode, { bigint }: Options): Stats {
   const { mode, links, number, size } = inode;
   const owner = { nlink: inode.type === S_IFDIR ? links + 1 : links, uid: USER_ID, gid: USER_ID };
   const blocks = Math.ceil(size / BLOCK_BYTES) * (BLOCK_BYTES / 512);
@@ -153,7 +153,7 @@ export function asBigints(numbers: Readonly<Record<string, number>>): Record<str
   return Object.fromEntries(Object.entries(numbers).map(([name, value]) => [name, BigInt(Math.floor(value))]));
 }
 
-export function entryOf(name: string | Buffer, inode: Inode, directory: string): Dirent {
+export function createDirent(name: string | Buffer, inode: Inode, directory: string): Dirent {
   const [, , ofEntry = 'UV_DIRENT_UNKNOWN'] = fileTypes.find(([, type]) => type === inode.type) ?? [];
   return Reflect.construct(Dirent, [name, Reflect.get(constants, ofEntry), directory]);
 }

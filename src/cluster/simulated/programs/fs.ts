@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import type { Boot } from './boot.ts';
 import { Dir, FileHandle, type FsForms, streamClasses } from './fs-objects.ts';
 import { type CallKind, FileOperations, PIECE_BYTES, type Steps } from './fs-operations.ts';
-import { optionsOf, Stats, wrongType } from './fs-values.ts';
+import { parseFileOptions, Stats, wrongType } from './fs-values.ts';
 import { refusing } from './refusals.ts';
 import { SystemCalls } from './system-calls.ts';
 
@@ -69,7 +69,7 @@ function createPromises(boot: Boot, forms: Forms): object {
   const writing = (name: 'writeFile' | 'appendFile', flag: string) => async (file: unknown, data: unknown, given: unknown) => {
     if (file instanceof FileHandle) return file.writeFile(data, given);
     if (!FileHandle.isChunked(data)) return forms.promise(name, [file, data, given, PIECE_BYTES]);
-    const options = optionsOf(given);
+    const options = parseFileOptions(given);
     const handle = await open(file, options['flag'] ?? flag, options['mode']);
     return handle.writeFile(data, options).finally(() => handle.close());
   };
@@ -176,7 +176,7 @@ class Forms implements FsForms {
 function withBuffer(name: Name, args: readonly unknown[]): readonly unknown[] {
   const [fd, second] = args;
   if (name !== 'read' || ArrayBuffer.isView(second) || (second !== undefined && typeof second !== 'object')) return args;
-  return [fd, optionsOf(second)['buffer'] ?? Buffer.alloc(DEFAULT_READ_BYTES), second];
+  return [fd, parseFileOptions(second)['buffer'] ?? Buffer.alloc(DEFAULT_READ_BYTES), second];
 }
 
 function throwIfFailed(error: unknown): void {

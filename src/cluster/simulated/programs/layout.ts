@@ -21,7 +21,7 @@ export interface ProgramWorld {
 }
 
 /** `alias` is the port at which the other nodes dial this one. */
-export function portsOf(nodes: readonly NodeId[], node: NodeId): NodeLaunch['ports'] & { readonly alias: number } {
+export function simulatedPorts(nodes: readonly NodeId[], node: NodeId): NodeLaunch['ports'] & { readonly alias: number } {
   const first = FIRST_NODE_PORT + PORTS_PER_NODE * (nodes.indexOf(node) + 1);
   return { client: first, peer: first + 1, status: first + 2, alias: first + 3 };
 }
@@ -30,10 +30,10 @@ export function portsOf(nodes: readonly NodeId[], node: NodeId): NodeLaunch['por
 export const aliasOffsets = { peer: 0, client: 1, status: 2 } as const;
 
 export function addressesOf(nodes: readonly NodeId[], port: keyof typeof aliasOffsets = 'peer'): Record<NodeId, string> {
-  return Object.fromEntries(nodes.map((node) => [node, `${LOOPBACK}:${portsOf(nodes, node).alias + aliasOffsets[port]}`]));
+  return Object.fromEntries(nodes.map((node) => [node, `${LOOPBACK}:${simulatedPorts(nodes, node).alias + aliasOffsets[port]}`]));
 }
 
-export function hostsOf(nodes: readonly NodeId[]): Record<NodeId, string> {
+export function loopbackHosts(nodes: readonly NodeId[]): Record<NodeId, string> {
   return Object.fromEntries(nodes.map((node) => [node, LOOPBACK]));
 }
 
@@ -51,7 +51,7 @@ export function launchOf(
   const nodes = nodesWithJobs(system);
   const addresses = addressesOf(nodes);
   const clientAddresses = addressesOf(nodes, 'client');
-  const { alias: _, ...ports } = portsOf(nodes, node);
+  const { alias: _, ...ports } = simulatedPorts(nodes, node);
   return {
     node,
     boot,
@@ -64,7 +64,7 @@ export function launchOf(
     sidecars: {},
     ...defined({ variant }),
     host: LOOPBACK,
-    hosts: hostsOf(nodes),
+    hosts: loopbackHosts(nodes),
     dataFolder: dataFolderOf(node, root),
     notesFolder: `${root}/${node}/notes`,
     traceFile: `${root}/${node}/trace.jsonl`,

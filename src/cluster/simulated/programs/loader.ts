@@ -220,7 +220,7 @@ export class Loader {
     if (record.namespace !== undefined) return record.namespace;
     const namespace = Object.create(null, { [Symbol.toStringTag]: { value: 'Module' } });
     record.namespace = namespace;
-    for (const name of [...new Set(namesOf(record, new Set()))].sort()) {
+    for (const name of [...new Set(listExportNames(record, new Set()))].sort()) {
       const origin = this.#exportOf(record, name, new Set());
       if (origin !== undefined) Object.defineProperty(namespace, name, { enumerable: true, get: () => this.#valueOf(origin) });
     }
@@ -254,12 +254,12 @@ export class Loader {
   }
 }
 
-function namesOf(record: ModuleRecord, seen: Set<ModuleRecord>): string[] {
+function listExportNames(record: ModuleRecord, seen: Set<ModuleRecord>): string[] {
   if (seen.has(record)) return [];
   seen.add(record);
   const { compiled, dependencies, foreignExports } = record;
   if (compiled === undefined) return ['default', ...Object.keys(Object(foreignExports))];
-  return [...compiled.exports.keys(), ...compiled.stars.flatMap((request) => namesOf(dependencies[request] as ModuleRecord, seen))];
+  return [...compiled.exports.keys(), ...compiled.stars.flatMap((request) => listExportNames(dependencies[request] as ModuleRecord, seen))];
 }
 
 /** `aliases`: the files that tsconfig.json gives for the specifier. */

@@ -242,7 +242,7 @@ export class ModuleProcess {
   }
 }
 
-export function addressOf(port: number): Address {
+export function loopbackAddress(port: number): Address {
   return { host: LOOPBACK, port };
 }
 

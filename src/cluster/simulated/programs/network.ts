@@ -19,7 +19,7 @@ import {
 } from '../../../network/index.ts';
 import { Latencies } from '../peer-network.ts';
 import type { ProgramWorld } from './layout.ts';
-import { portsOf } from './layout.ts';
+import { simulatedPorts } from './layout.ts';
 
 /** The buffers of both kernels together. A writer waits while this many bytes are unread. */
 const WINDOW_BYTES = 512 * 1024;
@@ -89,7 +89,7 @@ export class Network {
 
   /** Whether the port is none of the nodes', so that on a real machine another server might answer. */
   isForeign(port: number): boolean {
-    const isOfNode = this.nodes.some((node) => Object.values(portsOf(this.nodes, node)).includes(port));
+    const isOfNode = this.nodes.some((node) => Object.values(simulatedPorts(this.nodes, node)).includes(port));
     return !isOfNode && !this.aliases.has(port) && !this.#served.has(port);
   }
 

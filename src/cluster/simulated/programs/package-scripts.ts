@@ -25,14 +25,14 @@ export function isNpm(program: string): boolean {
 }
 
 /** The words of a simple command. Undefined if it needs a shell: for a pipe, a list, a pattern, or the output of another command. */
-export function wordsOf(line: string, env: Variables = {}): string[] | undefined {
+export function splitSimpleCommand(line: string, env: Variables = {}): string[] | undefined {
   if (/`|\$\(|\$\{\w+[^\w}]/.test(line)) return undefined;
   const words = parse(line, (name) => env[name] ?? '');
   return words.every((word) => typeof word === 'string') ? words : undefined;
 }
 
 /** What npm would start, or why the simulation cannot. */
-export function scriptOf({ words, env, folder }: Invocation): Invocation | string {
+export function resolvePackageScript({ words, env, folder }: Invocation): Invocation | string {
   const rest = words.slice(1);
   const plain: string[] = [];
   let prefix: string | undefined;
@@ -70,7 +70,7 @@ export function scriptOf({ words, env, folder }: Invocation): Invocation | strin
       (['name', 'version'] as const).flatMap((key) => (key in manifest ? [[`npm_package_${key}`, manifest[key]]] : [])),
     ),
   };
-  const command = wordsOf(line, own);
+  const command = splitSimpleCommand(line, own);
   if (command === undefined) return `the script "${name}" of ${file} is more than one command: ${line}`;
   while (/^(\w+=|(exec|env|cross-env)$)/.test(command[0] ?? '')) {
     const [, variable, value] = /^(\w+)=(.*)$/s.exec(command.shift() ?? '') ?? [];

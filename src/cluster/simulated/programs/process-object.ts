@@ -39,7 +39,7 @@ export function createProcessObject(boot: RunningProcess): ProcessObject {
     argv: boot.global.Array.of(execPath, command.script, ...command.args),
     argv0: 'node',
     execArgv: new boot.global.Array(),
-    env: environmentOf(Object.assign(new boot.global.Object(), command.env)),
+    env: createEnvProxy(Object.assign(new boot.global.Object(), command.env)),
     domain: null,
     debugPort: 9229,
     sourceMapsEnabled: false,
@@ -89,7 +89,7 @@ export function createProcessObject(boot: RunningProcess): ProcessObject {
   return completed(boot, 'process', process, simulated, notAlways);
 }
 
-function environmentOf(variables: object): object {
+function createEnvProxy(variables: object): object {
   return new Proxy(variables, { set: (target, name, value) => Reflect.set(target, name, String(value)) });
 }
 

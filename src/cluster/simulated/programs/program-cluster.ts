@@ -26,8 +26,17 @@ import { FileSystem } from './file-system.ts';
 import { withHostPatches } from './host-patches.ts';
 import { foreignPort } from './lacks.ts';
 import type { ProgramWorld } from './layout.ts';
-import { addressesOf, aliasOffsets, dataFolderOf, FIRST_CLIENT_ALIAS, hostsOf, LOOPBACK, launchOf, portsOf } from './layout.ts';
-import { type Answered, addressOf, type ModuleProcess } from './module-process.ts';
+import {
+  addressesOf,
+  aliasOffsets,
+  dataFolderOf,
+  FIRST_CLIENT_ALIAS,
+  LOOPBACK,
+  launchOf,
+  loopbackHosts,
+  simulatedPorts,
+} from './layout.ts';
+import { type Answered, loopbackAddress, type ModuleProcess } from './module-process.ts';
 import { Network } from './network.ts';
 import { ProgramNode, type ProgramNodeOptions } from './program-node.ts';
 import { expectNewTask, outsideSteps, runWatched } from './scheduler.ts';
@@ -123,10 +132,10 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
       }),
       directAddress: (node) => {
         const { ports, state } = this.at(node);
-        return ports === undefined || state === 'down' ? undefined : addressOf(ports.client);
+        return ports === undefined || state === 'down' ? undefined : loopbackAddress(ports.client);
       },
       connect: (thread, node) => router?.connect(thread, node) ?? this.#ownProcess().connect(node, this.#clientAliasOf(thread, node)),
-      address: (thread, node, done) => process.nextTick(() => done(undefined, addressOf(this.#clientAliasOf(thread, node)))),
+      address: (thread, node, done) => process.nextTick(() => done(undefined, loopbackAddress(this.#clientAliasOf(thread, node)))),
       ask: (node, probe, done, timeoutMs) => this.#ask(node, probe, done, timeoutMs),
       drive: (main, done) => {
         try {
@@ -145,7 +154,10 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     const world = this.#world;
     const service = serviceOf(system, node);
     for (const port of service.layout.dialledPorts)
-      this.#network.aliases.set(portsOf(this.nodes, node).alias + aliasOffsets[port], { node, target: () => this.at(node).ports?.[port] });
+      this.#network.aliases.set(simulatedPorts(this.nodes, node).alias + aliasOffsets[port], {
+        node,
+        target: () => this.at(node).ports?.[port],
+      });
     return new ProgramNode({
       world,
       node,
@@ -223,10 +235,10 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
       state: this.#state,
       signal,
       host: LOOPBACK,
-      hosts: hostsOf(nodes),
+      hosts: loopbackHosts(nodes),
       addresses: addressesOf(nodes),
       isUp,
-      ports: (node) => this.at(node).ports ?? portsOf(nodes, node),
+      ports: (node) => this.at(node).ports ?? simulatedPorts(nodes, node),
       async whenUp(node) {
         while (!isUp(node)) {
           signal.throwIfAborted();

@@ -2,7 +2,7 @@
 
 import crypto, { type KeyObject } from 'node:crypto';
 import type { Boot } from './boot.ts';
-import { integerOf } from './fs-values.ts';
+import { validateInteger } from './fs-values.ts';
 
 /** A private key of these types is any bytes of this length. In PKCS #8, they follow this prefix. */
 const rawKeyTypes: Readonly<Record<string, readonly [prefix: string, length: number]>> = {
@@ -22,7 +22,7 @@ export class SeededRandom {
   }
 
   bytes(size: unknown): Buffer {
-    const length = integerOf(typeof size === 'number' ? Math.trunc(size) : size, 'size', 0, 2 ** 31 - 1);
+    const length = validateInteger(typeof size === 'number' ? Math.trunc(size) : size, 'size', 0, 2 ** 31 - 1);
     const { world, node, number } = this.#boot;
     // A draw alone has too few bits to make identifiers of all nodes and boots distinct.
     const key = `${world.seed} ${node} ${number} ${this.#draw()}`;

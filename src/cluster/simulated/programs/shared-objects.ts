@@ -71,12 +71,12 @@ export function remembered<T>(value: T): T {
   const isTable = typeof value === 'object' && value !== null && [Object.prototype, Array.prototype].includes(Object.getPrototypeOf(value));
   const isClass = typeof value === 'function' && value.prototype !== undefined;
   if (!(isTable || isClass) || originals.has(value as object) || Object.isFrozen(value)) return value;
-  const members = membersOf(value as object);
+  const members = snapshotMembers(value as object);
   originals.set(value as object, members);
   if (typeof value !== 'function') return value;
   // The prototype of a plain function is of no use to anybody.
   const { name, prototype } = Object(value);
-  if (!/^[a-z]/.test(name)) originals.set(prototype, membersOf(prototype));
+  if (!/^[a-z]/.test(name)) originals.set(prototype, snapshotMembers(prototype));
   for (const { value: member } of members.descriptors) if (typeof member === 'function') remembered(member);
   if (!(Object.getPrototypeOf(value).name in globalThis)) remembered(Object.getPrototypeOf(value));
   return value;
@@ -142,7 +142,7 @@ function sharedMembersOf(owner: object): Members {
   return ofThisRun.get(owner) ?? (originals.get(owner) as Members);
 }
 
-function membersOf(owner: object): Members {
+function snapshotMembers(owner: object): Members {
   const keys = Reflect.ownKeys(owner);
   return { keys, descriptors: keys.map((key) => Reflect.getOwnPropertyDescriptor(owner, key) as PropertyDescriptor) };
 }

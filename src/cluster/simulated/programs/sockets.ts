@@ -108,7 +108,7 @@ function connect(boot: RunningProcess, socket: Socket, ...args: unknown[]): Sock
   if ('onread' in target) boot.refuse('The option onread of net.connect');
   if (target.port === undefined)
     throw nodeError(TypeError, 'ERR_MISSING_ARGS', 'The "options" or "port" or "path" argument must be specified');
-  const port = portOf(target.port);
+  const port = validatePort(target.port);
   const host = target.host || 'localhost';
   if (connected !== null) socket.once('connect', connected);
   // After the end of its last connection, a socket has a `write` of its own that fails.
@@ -146,7 +146,7 @@ export function isLocal(address: string): boolean {
   return /^(::ffff:)?127\./.test(address) || ['0.0.0.0', '::', '::1'].includes(address);
 }
 
-function portOf(port: unknown): number {
+function validatePort(port: unknown): number {
   const number = typeof port === 'string' && port.trim() !== '' ? Number(port) : port;
   if (typeof number === 'number' && Number.isInteger(number) && number >= 0 && number < 65_536) return number;
   throw nodeError(RangeError, 'ERR_SOCKET_BAD_PORT', `Port should be >= 0 and < 65536. Received ${String(port)}.`);
@@ -359,7 +359,7 @@ export function listen(boot: RunningProcess, server: Server, ...args: unknown[])
   const [target, listening] = normalizeArguments(args);
   if (server._handle) throw nodeError(Error, 'ERR_SERVER_ALREADY_LISTEN', 'Listen method has been called more than once without closing.');
   if (target.path || target.fd !== undefined) boot.refuse('Listening on a Unix domain socket or a file descriptor');
-  const asked = portOf(target.port ?? 0);
+  const asked = validatePort(target.port ?? 0);
   if (listening !== null) server.once('listening', listening);
   target.signal?.addEventListener('abort', () => server.close(), { once: true });
   const bind = (error: Error | null, found?: unknown): void => {

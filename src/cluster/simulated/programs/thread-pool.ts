@@ -9,10 +9,10 @@ const durations = new WeakMap<Boot, () => number>();
 
 export function afterJob(boot: Boot, callback: () => void): void {
   boot.assertAlive();
-  boot.complete(JOB_US[0] + JOB_US[1] * drawsOf(boot)(), callback);
+  boot.complete(JOB_US[0] + JOB_US[1] * durationGenerator(boot)(), callback);
 }
 
-function drawsOf(boot: Boot): () => number {
+function durationGenerator(boot: Boot): () => number {
   const draw = durations.get(boot) ?? boot.draws('thread pool');
   durations.set(boot, draw);
   return draw;

@@ -6,7 +6,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import { adopt } from './adopt.ts';
-import { type Credentials, chainOf, describeChain, whyUntrusted } from './certificates.ts';
+import { type Credentials, certificateChain, describeChain, whyUntrusted } from './certificates.ts';
 import { completed, nodeError, refused, refusing } from './refusals.ts';
 import type { RunningProcess } from './running-process.ts';
 import { currentBoot, whoeverRuns } from './scheduler.ts';
@@ -92,7 +92,7 @@ class TLSSocket extends net.Socket {
   }
 
   getCertificate(): object {
-    return adopt(this.#boot.global, describeChain(chainOf(this.#credentials), false));
+    return adopt(this.#boot.global, describeChain(certificateChain(this.#credentials), false));
   }
 
   getProtocol(): string {
@@ -201,7 +201,7 @@ class TLSSocket extends net.Socket {
     const answer = (error: Error | null, context?: Context): void => {
       if (error) return void this.destroy(error);
       this.#credentials = context?.[credentialsKey] ?? this.#credentials;
-      const chain = chainOf(this.#credentials);
+      const chain = certificateChain(this.#credentials);
       if (chain.length === 0) return fail('SSLV3_ALERT_HANDSHAKE_FAILURE');
       this.#expect = ({ chain: shown = [] }) => {
         this.#peerChain = shown;
@@ -230,7 +230,7 @@ class TLSSocket extends net.Socket {
     this.authorizationError = problem === undefined ? null : (Reflect.get(problem, 'code') ?? problem.message);
     const rejects = rejectUnauthorized ?? Reflect.get(this.#boot.process, 'env').NODE_TLS_REJECT_UNAUTHORIZED !== '0';
     if (problem !== undefined && rejects !== false) return void this.destroy(problem);
-    this.#send({ chain: wantsCertificate === true ? chainOf(this.#credentials) : [] });
+    this.#send({ chain: wantsCertificate === true ? certificateChain(this.#credentials) : [] });
     this.#establish();
   }
 

@@ -43,7 +43,7 @@ class Subtle {
   }
 
   async digest(algorithm: unknown, data: unknown): Promise<ArrayBuffer> {
-    return this.#later(crypto.createHash(hashOf(algorithm)).update(bytesOf(data)).digest());
+    return this.#later(crypto.createHash(resolveHashName(algorithm)).update(bufferSourceBytes(data)).digest());
   }
 
   /** Node imports keys without its thread pool. */
@@ -79,18 +79,23 @@ class Subtle {
     const { name } = algorithmFor(given, key, 'sign');
     if (name === 'HMAC') return this.#later(hmacOf(key, data));
     if (name !== 'RSASSA-PKCS1-V1_5' && !name.startsWith('ED')) this.#refuse('sign', name);
-    return this.#later(crypto.sign(name.startsWith('ED') ? null : hashOfKey(key), bytesOf(data), KeyObject.from(key)));
+    return this.#later(crypto.sign(name.startsWith('ED') ? null : hashOfKey(key), bufferSourceBytes(data), KeyObject.from(key)));
   }
 
   async verify(given: unknown, key: Key, signature: unknown, data: unknown): Promise<boolean> {
     const { name, hash, saltLength } = algorithmFor(given, key, 'verify');
     if (!/^(HMAC|ED|RSA|ECDSA)/.test(name)) this.#refuse('verify', name);
-    const digest = name.startsWith('ED') ? null : name === 'ECDSA' ? hashOf(hash) : hashOfKey(key);
+    const digest = name.startsWith('ED') ? null : name === 'ECDSA' ? resolveHashName(hash) : hashOfKey(key);
     const padding = name === 'RSA-PSS' ? { padding: crypto.constants.RSA_PKCS1_PSS_PADDING, saltLength: Number(saltLength) } : {};
     const isValid =
       name === 'HMAC'
-        ? hmacOf(key, data).equals(bytesOf(signature))
-        : crypto.verify(digest, bytesOf(data), { key: KeyObject.from(key), dsaEncoding: 'ieee-p1363', ...padding }, bytesOf(signature));
+        ? hmacOf(key, data).equals(bufferSourceBytes(signature))
+        : crypto.verify(
+            digest,
+            bufferSourceBytes(data),
+            { key: KeyObject.from(key), dsaEncoding: 'ieee-p1363', ...padding },
+            bufferSourceBytes(signature),
+          );
     await this.#later(new Uint8Array());
     return isValid;
   }
@@ -118,8 +123,9 @@ class Subtle {
     if (algorithm.public !== undefined)
       return crypto.diffieHellman({ privateKey: secret, publicKey: KeyObject.from(algorithm.public) }).subarray(0, bits && bits / 8);
     if (bits === undefined || bits % 8 !== 0) throw new DOMException('length must be a multiple of 8', 'OperationError');
-    if (name === 'PBKDF2') return crypto.pbkdf2Sync(secret.export(), bytesOf(salt), iterations, bits / 8, hashOf(hash));
-    if (name === 'HKDF') return new Uint8Array(crypto.hkdfSync(hashOf(hash), secret, bytesOf(salt), bytesOf(info), bits / 8));
+    if (name === 'PBKDF2') return crypto.pbkdf2Sync(secret.export(), bufferSourceBytes(salt), iterations, bits / 8, resolveHashName(hash));
+    if (name === 'HKDF')
+      return new Uint8Array(crypto.hkdfSync(resolveHashName(hash), secret, bufferSourceBytes(salt), bufferSourceBytes(info), bits / 8));
     return this.#refuse('deriveBits', name);
   }
 
@@ -128,8 +134,8 @@ class Subtle {
     const [, mode] = /^AES-(GCM|CBC|CTR)$/.exec(name) ?? this.#refuse(usage, name);
     const secret = KeyObject.from(key).export();
     const kind = `aes-${secret.length * 8}-${mode}`.toLowerCase() as crypto.CipherGCMTypes;
-    const input = bytesOf(data);
-    const start = bytesOf(mode === 'CTR' ? counter : iv);
+    const input = bufferSourceBytes(data);
+    const start = bufferSourceBytes(mode === 'CTR' ? counter : iv);
     const authTagLength = mode === 'GCM' ? tagLength / 8 : 0;
     const options = mode === 'GCM' ? { authTagLength } : undefined;
     try {
@@ -137,7 +143,7 @@ class Subtle {
       const decipher = usage === 'decrypt' ? crypto.createDecipheriv(kind, secret, start, options) : undefined;
       const either = (cipher ?? decipher) as crypto.CipherGCM;
       const end = input.length - (decipher === undefined ? 0 : authTagLength);
-      if (mode === 'GCM' && additionalData !== undefined) either.setAAD(bytesOf(additionalData));
+      if (mode === 'GCM' && additionalData !== undefined) either.setAAD(bufferSourceBytes(additionalData));
       if (mode === 'GCM') decipher?.setAuthTag(input.subarray(end));
       const output = [either.update(input.subarray(0, end)), either.final()];
       return this.#later(Buffer.concat(mode === 'GCM' && cipher !== undefined ? [...output, cipher.getAuthTag()] : output));
@@ -167,26 +173,26 @@ function algorithmFor(given: unknown, key: Key, usage: Usage): Algorithm {
   throw new DOMException(`Unable to use this key to ${usage}`, 'InvalidAccessError');
 }
 
-function hashOf(algorithm: unknown): string {
+function resolveHashName(algorithm: unknown): string {
   const hash = hashes[algorithmOf(algorithm).name];
   if (hash === undefined) throw new DOMException('Unrecognized algorithm name', 'NotSupportedError');
   return hash;
 }
 
 function hashOfKey(key: Key): string {
-  return hashOf(algorithmOf(key.algorithm).hash);
+  return resolveHashName(algorithmOf(key.algorithm).hash);
 }
 
 function hmacOf(key: Key, data: unknown): Buffer {
-  return crypto.createHmac(hashOfKey(key), KeyObject.from(key)).update(bytesOf(data)).digest();
+  return crypto.createHmac(hashOfKey(key), KeyObject.from(key)).update(bufferSourceBytes(data)).digest();
 }
 
 /** The key of an HMAC has the block size of its hash, unless a length is given. */
 function keyBitsOf({ length, hash }: Algorithm): number {
-  return length ?? (['sha1', 'sha256'].includes(hashOf(hash)) ? 512 : 1024);
+  return length ?? (['sha1', 'sha256'].includes(resolveHashName(hash)) ? 512 : 1024);
 }
 
-function bytesOf(data: unknown): Uint8Array {
+function bufferSourceBytes(data: unknown): Uint8Array {
   if (ArrayBuffer.isView(data)) return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
   if (types.isArrayBuffer(data)) return new Uint8Array(data);
   throw wrongType('data', 'an instance of ArrayBuffer, Buffer, TypedArray, or DataView', data);

@@ -4,8 +4,8 @@ import type { Run } from '../../story/run.ts';
 import { formatSeconds } from '../../words/index.ts';
 import { filterOf } from './filter.ts';
 import { Findings } from './finding/findings.tsx';
-import { focusOf, momentsOf } from './finding/focus.ts';
-import { kindsOf, labelOfFinding } from './finding/kinds.ts';
+import { findingMoments, focusOf } from './finding/focus.ts';
+import { cachedFindingKinds, labelOfFinding } from './finding/kinds.ts';
 import { Help, pageKeys, useKeys } from './keys.tsx';
 import { Coverage, Faults } from './parts/faults.tsx';
 import { Goals } from './parts/goals.tsx';
@@ -50,7 +50,7 @@ export function App({ run }: { readonly run: Run }): VNode {
     if (atMs !== undefined && (atMs < view.fromMs || atMs > view.toMs)) setView(centerOn(atMs, view.toMs - view.fromMs, endMs));
   };
   const stepMoment = (direction: 1 | -1): void => {
-    const namedMs = momentsOf(run, current).map(({ atMs }) => atMs);
+    const namedMs = findingMoments(run, current).map(({ atMs }) => atMs);
     // The moment stays in view while the focus is in the timeline's panel.
     if (document.activeElement?.closest('.moment') == null) timeline.current?.querySelector<HTMLElement>('.plot')?.focus();
     const edgeMs = direction === 1 ? view.fromMs : view.toMs;
@@ -133,7 +133,9 @@ export function App({ run }: { readonly run: Run }): VNode {
       </main>
       <Help isOpen={isHelpOpen} close={() => setHelpOpen(false)} />
       <p class="spoken" aria-live="polite">
-        {current < 0 ? '' : `Finding ${labelOfFinding(run, current)} of ${kindsOf(run).length}: ${run.findings[current]?.title ?? ''}`}
+        {current < 0
+          ? ''
+          : `Finding ${labelOfFinding(run, current)} of ${cachedFindingKinds(run).length}: ${run.findings[current]?.title ?? ''}`}
         {`. Showing ${formatSeconds(view.fromMs, 3)} to ${formatSeconds(view.toMs, 3)}`}
       </p>
     </>

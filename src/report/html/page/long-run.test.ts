@@ -7,7 +7,7 @@ import { LISTED_FAULTS_MAX, notableFaults, summarizeFaults } from '../../story/f
 import { openRun, roleAt, weightAt } from '../../story/run.ts';
 import { makeLongRun } from '../../test-runs/index.ts';
 import { decodePayload, encodePayload } from '../payload.ts';
-import { factsOf } from './finding/facts.ts';
+import { describeMoment } from './finding/facts.ts';
 import { focusOf } from './finding/focus.ts';
 import { limitsReached } from './parts/figures.ts';
 
@@ -103,8 +103,11 @@ describe('a run with more faults and roles than a page holds', () => {
   });
 
   it('states no facts about a moment whose faults and roles are left out', () => {
-    expect(factsOf(run, leftOutMs, undefined)).toEqual([]);
-    expect(factsOf(run, atMs, undefined)).toEqual([expect.stringContaining('was n2'), expect.stringContaining('No fault was active')]);
+    expect(describeMoment(run, leftOutMs, undefined)).toEqual([]);
+    expect(describeMoment(run, atMs, undefined)).toEqual([
+      expect.stringContaining('was n2'),
+      expect.stringContaining('No fault was active'),
+    ]);
   });
 });
 

@@ -103,7 +103,7 @@ export function readHash(hash: string, endMs: number): Shared {
     from !== undefined && to !== undefined && from >= 0 && to > from && to <= endMs + 1
       ? { fromMs: from, toMs: Math.min(to, endMs) }
       : undefined;
-  const pinned = integerOf(fields.get('op'));
+  const pinned = parseIntegerParameter(fields.get('op'));
   const momentMs = Number.parseFloat(fields.get('at') ?? '');
   const finding = fields.get('finding') ?? '';
   const filter = fields.get('filter') ?? '';
@@ -127,6 +127,6 @@ export function writeHash({ view, pinned, momentMs, filter, finding }: Shared): 
   return parts.length === 0 ? '' : `#${parts.join('&')}`;
 }
 
-function integerOf(text: string | null): number | undefined {
+function parseIntegerParameter(text: string | null): number | undefined {
   return text !== null && /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }

@@ -25,13 +25,13 @@ async function readPacked(): Promise<Uint8Array> {
   if (!(element instanceof HTMLTemplateElement)) throw new Error('the data is missing');
   if (typeof DecompressionStream === 'undefined')
     throw new Error('this browser has no DecompressionStream (Chrome 80, Firefox 113, Safari 16.4 or newer is needed)');
-  const packed = bytesOf((element.content.textContent ?? '').trim());
+  const packed = decodeBase64((element.content.textContent ?? '').trim());
   element.remove();
   const stream = new Blob([packed]).stream().pipeThrough(new DecompressionStream('gzip'));
   return new Uint8Array(await new Response(stream).arrayBuffer());
 }
 
-function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
+function decodeBase64(base64: string): Uint8Array<ArrayBuffer> {
   const binary = atob(base64);
   const bytes = new Uint8Array(binary.length);
   for (let i = 0; i < binary.length; i += 1) bytes[i] = binary.charCodeAt(i);

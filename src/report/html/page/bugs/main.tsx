@@ -152,7 +152,7 @@ function Result({ result, search, table }: ResultProps): VNode {
       {trials > 1 ? ` (${found}/${trials} trials)` : ''}
       <div class="bar" aria-hidden="true">
         {trials === 0 ? null : (
-          <div class={found === 0 ? 'missed' : ''} style={{ width: `${100 * shareOf(seeds ?? table.seedsMax, table.seedsMax)}%` }} />
+          <div class={found === 0 ? 'missed' : ''} style={{ width: `${100 * barFraction(seeds ?? table.seedsMax, table.seedsMax)}%` }} />
         )}
       </div>
       {first === undefined ? null : (
@@ -166,6 +166,6 @@ function Result({ result, search, table }: ResultProps): VNode {
 }
 
 /** The length of a bar: each doubling of the number of seeds adds the same length. */
-function shareOf(seeds: number, seedsMax: number): number {
+function barFraction(seeds: number, seedsMax: number): number {
   return Math.min(1, Math.log(1 + seeds) / Math.log(1 + seedsMax));
 }

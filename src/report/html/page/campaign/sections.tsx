@@ -8,7 +8,7 @@ import { OverviewList } from '../parts/overview.tsx';
 import { Prose } from '../parts/prose.tsx';
 import { Commands } from '../parts/tree.tsx';
 import type { RunSelection } from './selection.ts';
-import { nameOf, RunLink, State, signOf } from './state-sign.tsx';
+import { RunLink, State, signOf, standingName } from './state-sign.tsx';
 
 /** Filters the table of runs and moves there. */
 export type SelectRuns = (what: Partial<RunSelection>) => void;
@@ -40,7 +40,7 @@ export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; rea
                 <span class={`sign ${state}`} aria-hidden="true">
                   {signOf(state)}
                 </span>
-                {formatCount(counts[state])} {nameOf(state)}
+                {formatCount(counts[state])} {standingName(state)}
               </button>
             </li>
           ))}
@@ -336,7 +336,7 @@ function Cell({ row, selectRuns }: { readonly row: EntryRow; readonly selectRuns
       type="button"
       class={`cell ${tone}`}
       onClick={() => selectRuns({ text: `entry:"${readable(name)}"` })}
-      aria-label={`${readable(name)}: ${nameOf(state)} ${text}. Show these runs`}
+      aria-label={`${readable(name)}: ${standingName(state)} ${text}. Show these runs`}
     >
       <span class="sign" aria-hidden="true">
         {signOf(tone)}

@@ -20,7 +20,7 @@ export function signOf(state: Standing): string {
   return standings[state].sign;
 }
 
-export function nameOf(state: Standing): string {
+export function standingName(state: Standing): string {
   return standings[state].name;
 }
 
@@ -31,7 +31,7 @@ export function State({ state }: { readonly state: Standing }): VNode {
       <span class="sign" aria-hidden="true">
         {signOf(state)}
       </span>
-      {nameOf(state)}
+      {standingName(state)}
     </span>
   );
 }

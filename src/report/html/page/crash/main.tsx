@@ -2,7 +2,16 @@
 
 import { render, type VNode } from 'preact';
 import type { CrashFinding, RunSummary, RunVerdict } from '../../../../core/index.ts';
-import { describeCoverage, doubtsOf, factsOf, formatDuration, goalFacts, overviewRows, plural, readable } from '../../../words/index.ts';
+import {
+  crashFindingFacts,
+  describeCoverage,
+  doubtsOf,
+  formatDuration,
+  goalFacts,
+  overviewRows,
+  plural,
+  readable,
+} from '../../../words/index.ts';
 import { Banner } from '../parts/frame.tsx';
 import { OverviewList } from '../parts/overview.tsx';
 import { startPage } from '../start-page.ts';
@@ -56,7 +65,7 @@ function Search({ run }: { readonly run: RunSummary & Partial<Pick<RunVerdict, '
 
 function FindingPanel({ finding, number, isHeadline }: Readonly<{ finding: CrashFinding; number: number; isHeadline: boolean }>): VNode {
   const { files, knownReason } = finding;
-  const facts = factsOf(finding);
+  const facts = crashFindingFacts(finding);
   if (knownReason !== undefined) facts.unshift(['known', [knownReason]]);
   if (files !== undefined) facts.push(['files left', files.length === 0 ? ['none'] : files]);
   return (

@@ -1,6 +1,6 @@
 import type { Finding } from '../../../../core/index.ts';
 import { anomalyKindOf, nodeToBlame, titleOfFinding, wrongAnswerOf } from '../../../../findings/index.ts';
-import { rowOf } from '../../../story/explanation.ts';
+import { eventRow } from '../../../story/explanation.ts';
 import type { Run } from '../../../story/run.ts';
 import { anchorOf, faultsDuring, isCutOff, list } from '../../../story/story.ts';
 import { capitalize, readable } from '../../../words/index.ts';
@@ -95,5 +95,5 @@ function nodesThatRefused(run: Run, finding: Finding): string[] {
 }
 
 function rowIn(run: Run, finding: Finding, part: 'missed' | 'wrote'): number | undefined {
-  return rowOf(run, wrongAnswerOf(finding)?.events[part]);
+  return eventRow(run, wrongAnswerOf(finding)?.events[part]);
 }

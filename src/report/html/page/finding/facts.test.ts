@@ -3,7 +3,7 @@ import type { NodeObservation } from '../../../../core/index.ts';
 import { collectReport } from '../../../data/index.ts';
 import { openRun } from '../../../story/run.ts';
 import { makeRun } from '../../../test-runs/index.ts';
-import { factsOf } from './facts.ts';
+import { describeMoment } from './facts.ts';
 
 const base = makeRun({ operationCount: 10, outcome: 'pass' });
 
@@ -12,7 +12,7 @@ function factsWith(epoch: number, role = 'leader', epochName = 'term'): string {
   const lead = (node: string, atMs: number, of: number): NodeObservation => ({ node, atMs, role, leads: true, epoch: of });
   const observations = [lead('n2', 50, 3), lead('n4', 150, epoch)];
   const data = collectReport({ ...base, plan: { ...base.plan, faults: [] }, history: [], trace: [], observations, epochName });
-  return factsOf(openRun(data), 200, undefined).join('\n');
+  return describeMoment(openRun(data), 200, undefined).join('\n');
 }
 
 describe('two leaders at one moment', () => {
@@ -32,7 +32,7 @@ describe('two leaders at one moment', () => {
       { node: 'n2', atMs: 150, role: 'leader', leads: true },
     ];
     const run = openRun(collectReport({ ...base, history: [], trace: [], observations }));
-    expect(factsOf(run, 200, undefined)[0]).toMatch(/: n4 \(since 0.05 s\) and n2 \(since 0.15 s\)\.$/);
+    expect(describeMoment(run, 200, undefined)[0]).toMatch(/: n4 \(since 0.05 s\) and n2 \(since 0.15 s\)\.$/);
   });
 
   it('of one epoch are described as forbidden', () => {

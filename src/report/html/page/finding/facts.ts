@@ -9,7 +9,7 @@ const TEXT_CHARS_MAX = 70;
 const STATES_SHOWN_MAX = 4;
 
 /** Facts about this moment, as sentences that follow from the record alone. */
-export function factsOf(run: Run, atMs: number, scene: Scene | undefined, state?: FindingState): string[] {
+export function describeMoment(run: Run, atMs: number, scene: Scene | undefined, state?: FindingState): string[] {
   const ofScene = scene === undefined ? [] : sceneFacts(run, scene);
   const ofState = state === undefined ? undefined : [`At that moment ${describeState(state, run.data.epochName)}.`];
   if (!isCompleteAt(run, atMs)) return [...ofScene, ...(ofState ?? [])];

@@ -1,14 +1,21 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { type Finding, isKnown, type TransactionView } from '../../../../core/index.ts';
-import { collectFailedNodes, describeWhen, logsOf, nameScenarios, otherFieldsOf, transactionsOf } from '../../../../findings/index.ts';
+import {
+  collectFailedNodes,
+  describeWhen,
+  nameScenarios,
+  otherFieldsOf,
+  readLogsEvidence,
+  transactionsOf,
+} from '../../../../findings/index.ts';
 import { describeTraceFields, type TraceLine } from '../../../data/index.ts';
-import { proofOf, sceneOf } from '../../../story/explanation.ts';
+import { buildProofScene, sceneOf } from '../../../story/explanation.ts';
 import type { Run, TitledFinding } from '../../../story/run.ts';
-import { describeClient, linesOf, type Story, storyOf } from '../../../story/story.ts';
+import { citedTraceLines, describeClient, type Story, storyOf } from '../../../story/story.ts';
 import { capitalize, failedNodeLines, formatSeconds, plural, readable, withoutHeadline } from '../../../words/index.ts';
 import { Tree } from '../parts/tree.tsx';
 import { timeOfFinding } from './focus.ts';
-import { type FindingKind, kindOfFinding, kindsOf, labelOfFinding } from './kinds.ts';
+import { cachedFindingKinds, type FindingKind, kindOfFinding, labelOfFinding } from './kinds.ts';
 import { Calls } from './views/calls.tsx';
 import { Contradiction, Operations } from './views/linearizability.tsx';
 import { Logs } from './views/logs.tsx';
@@ -24,7 +31,7 @@ interface FindingsProps {
 
 /** The first finding and the harm that clients saw, each with its evidence. The other kinds are folded below them. */
 export function Findings(props: FindingsProps): VNode | null {
-  const kinds = kindsOf(props.run);
+  const kinds = cachedFindingKinds(props.run);
   if (kinds.length === 0) return null;
   // Findings without dates, as in runs of earlier releases, are in the order of their severity.
   const isDated = props.run.findings[0]?.finding.when !== undefined;
@@ -156,7 +163,7 @@ interface EvidenceProps {
 /** The views of all kinds of evidence; each shows nothing for other kinds. Fields that no view shows are folded into a tree. */
 function Evidence({ run, found: { finding }, story, show }: EvidenceProps): VNode {
   const order = sceneOf(run, finding);
-  const proof = proofOf(run, finding, story?.parts ?? new Map());
+  const proof = buildProofScene(run, finding, story?.parts ?? new Map());
   const isDrawn = (proof ?? order) !== undefined;
   const steps = story?.sentences ?? [];
   const rest = otherFieldsOf(finding, isDrawn);
@@ -164,7 +171,7 @@ function Evidence({ run, found: { finding }, story, show }: EvidenceProps): VNod
     <>
       <Operations run={run} finding={finding} order={order} proof={proof} steps={steps} show={show} />
       <LastLines finding={finding} />
-      <div class={logsOf(finding) === undefined ? '' : 'logs-and-traces'}>
+      <div class={readLogsEvidence(finding) === undefined ? '' : 'logs-and-traces'}>
         <Logs finding={finding} />
         <TraceExcerpt run={run} finding={finding} />
       </div>
@@ -197,7 +204,7 @@ const LINES_AROUND = 3;
 
 /** The trace events that contradict each other, side by side, each with the events around it on its node. */
 function TraceExcerpt({ run, finding }: { readonly run: Run; readonly finding: Finding }): VNode | null {
-  const named = new Set(linesOf(run, finding));
+  const named = new Set(citedTraceLines(run, finding));
   const nodes = [...new Set((finding.trace ?? []).map(({ node }) => node))];
   const columns = nodes.map((node) => ({ node, lines: linesAround(run, node, named) })).filter(({ lines }) => lines.length > 0);
   if (columns.length === 0) return null;

@@ -2,12 +2,12 @@
 import { defined, type Finding, type FindingState } from '../../../../core/index.ts';
 import { wrongAnswerOf } from '../../../../findings/index.ts';
 import { NEAR_MS } from '../../../data/index.ts';
-import { rowOf } from '../../../story/explanation.ts';
+import { eventRow } from '../../../story/explanation.ts';
 import { hasManyFaults } from '../../../story/fault-groups.ts';
 import type { Run } from '../../../story/run.ts';
-import { anchorOf, linesOf, storyOf } from '../../../story/story.ts';
+import { anchorOf, citedTraceLines, storyOf } from '../../../story/story.ts';
 import { centerOn, type Hit, type View } from '../timeline/layout.ts';
-import { kindsOf } from './kinds.ts';
+import { cachedFindingKinds } from './kinds.ts';
 
 const WINDOW_MIN_MS = 600;
 /** Share of a finding's time that is free on either side of it. */
@@ -28,9 +28,9 @@ export function focusOf(run: Run, index: number): Focus {
   const finding = run.findings[index]?.finding;
   const momentMs = finding && timeOfFinding(run, finding);
   if (finding === undefined || momentMs === undefined) return {};
-  const own = [momentMs, ...timesOf(run, finding)];
+  const own = [momentMs, ...focusTimesMs(run, finding)];
   const harm = harmOf(run, index);
-  const both = harm === undefined ? own : [...own, ...timesOf(run, harm)];
+  const both = harm === undefined ? own : [...own, ...focusTimesMs(run, harm)];
   const times = Math.max(...both) - Math.min(...both) <= WITH_HARM_MAX_MS ? both : own;
   const { fromMs, toMs } = spanOfTimes(run, times, momentMs);
   const roomMs = Math.max((toMs - fromMs) * ROOM, WINDOW_MIN_MS / 4);
@@ -58,19 +58,19 @@ export function timeOfFinding(run: Run, finding: Finding): number | undefined {
 
 /** For the first finding of a violation: the wrong answer that is told with it. */
 export function harmOf(run: Run, index: number): Finding | undefined {
-  const harm = index === 0 ? kindsOf(run).find(({ part }) => part === 'harm') : undefined;
+  const harm = index === 0 ? cachedFindingKinds(run).find(({ part }) => part === 'harm') : undefined;
   return harm && run.findings[harm.findings[0]]?.finding;
 }
 
 /** A missed write reaches from its call to the first answer that misses it. A later read that proves the loss may come much later. */
-function timesOf(run: Run, finding: Finding): number[] {
+function focusTimesMs(run: Run, finding: Finding): number[] {
   const { missed, answer, stuck } = wrongAnswerOf(finding)?.events ?? {};
   const cited = [...(storyOf(run, finding)?.parts.keys() ?? []), anchorOf(run, finding)?.row];
-  const rows = missed === undefined ? cited : [rowOf(run, missed), rowOf(run, answer ?? stuck)];
+  const rows = missed === undefined ? cited : [eventRow(run, missed), eventRow(run, answer ?? stuck)];
   const causes = run.data.faults.filter(({ id }) => finding.cause?.faults.includes(id) === true);
   const times = [
     ...rows.flatMap((row) => (row === undefined ? [] : [run.startMs(row), run.endMs(row)])),
-    ...linesOf(run, finding).map(({ atMs }) => atMs),
+    ...citedTraceLines(run, finding).map(({ atMs }) => atMs),
     ...causes.flatMap(({ span }) => span?.fromMs ?? []),
   ];
   const { when } = finding;
@@ -89,7 +89,7 @@ export interface NamedMoment {
 }
 
 /** The moments of the finding and of its harm, in order. */
-export function momentsOf(run: Run, index: number): NamedMoment[] {
+export function findingMoments(run: Run, index: number): NamedMoment[] {
   const findings = [run.findings[index]?.finding ?? [], harmOf(run, index) ?? []].flat();
   const states = findings.flatMap(({ states = [] }) => states);
   return states.map(({ moment, atMs }) => ({ name: momentNames[moment], atMs })).sort((a, b) => a.atMs - b.atMs);

@@ -1,6 +1,6 @@
 /** The findings of a run by kind, in the order in which the page tells them. */
 import { addTo, getOrInsert, isKnown, keyOfClass } from '../../../../core/index.ts';
-import { classOfFinding, outlineOf } from '../../../../findings/index.ts';
+import { classOfFinding, outlineViolation } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 
 export interface FindingKind {
@@ -14,12 +14,12 @@ export interface FindingKind {
 
 const kindsByRun = new WeakMap<Run, readonly FindingKind[]>();
 
-export function kindsOf(run: Run): readonly FindingKind[] {
+export function cachedFindingKinds(run: Run): readonly FindingKind[] {
   return getOrInsert(kindsByRun, run, () => sortIntoKinds(run));
 }
 
 function sortIntoKinds({ data: { plan, verdict }, findings }: Run): FindingKind[] {
-  const harm = verdict.outcome === 'violation' ? outlineOf(verdict.results)?.harm?.finding : undefined;
+  const harm = verdict.outcome === 'violation' ? outlineViolation(verdict.results)?.harm?.finding : undefined;
   const byClass = new Map<string, number[]>();
   for (const [index, found] of findings.entries()) addTo(byClass, keyOfClass(classOfFinding(found, plan)), index);
   const partOf = (index: number): FindingKind['part'] => {
@@ -39,7 +39,7 @@ function sortIntoKinds({ data: { plan, verdict }, findings }: Run): FindingKind[
 }
 
 export function kindOfFinding(run: Run, index: number): FindingKind | undefined {
-  return kindsOf(run).find(({ findings }) => findings.includes(index));
+  return cachedFindingKinds(run).find(({ findings }) => findings.includes(index));
 }
 
 /** `2` for the first finding of the second kind, and `2.3` for its third. Empty if there is no such finding. */
@@ -52,12 +52,12 @@ export function labelOfFinding(run: Run, index: number): string {
 
 export function findingLabelled(run: Run, label: string): number | undefined {
   const [number = 0, position = 1] = label.split('.').map(Number);
-  return kindsOf(run)[number - 1]?.findings[position - 1];
+  return cachedFindingKinds(run)[number - 1]?.findings[position - 1];
 }
 
 /** The first finding of the next or the previous kind, in a circle. `current` is -1 if no finding is shown. */
 export function findingAfter(run: Run, current: number, direction: 1 | -1): number | undefined {
-  const kinds = kindsOf(run);
+  const kinds = cachedFindingKinds(run);
   const number = kindOfFinding(run, current)?.number;
   if (number === undefined) return kinds.at(direction === 1 ? 0 : -1)?.findings[0];
   return kinds.at((number - 1 + direction) % kinds.length)?.findings[0];

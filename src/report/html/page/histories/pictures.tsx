@@ -2,9 +2,9 @@
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { Finding } from '../../../../core/index.ts';
-import { proofOf, readExplanation, type Scene, sceneOf } from '../../../story/explanation.ts';
+import { buildProofScene, readExplanation, type Scene, sceneOf } from '../../../story/explanation.ts';
 import type { OperationRows } from '../../../story/run.ts';
-import { partsOf } from '../../../story/story.ts';
+import { operationRolesByRow } from '../../../story/story.ts';
 import { formatCount, plural, readable } from '../../../words/index.ts';
 import { Diagram, OperationsTable } from '../finding/diagram.tsx';
 import { Contradiction } from '../finding/views/linearizability.tsx';
@@ -15,7 +15,7 @@ const ALL_KEYS = -1;
 /** The operations that contradict each other, and the longest order before them. */
 export function FindingPicture({ rows, finding }: { readonly rows: OperationRows; readonly finding: Finding }): VNode | null {
   const order = sceneOf(rows, finding);
-  const proof = proofOf(rows, finding, partsOf(rows, finding));
+  const proof = buildProofScene(rows, finding, operationRolesByRow(rows, finding));
   const scene = proof ?? order;
   if (scene === undefined) return null;
   return (

@@ -194,12 +194,12 @@ function Row({ fault, origin, epochName, figures, jump }: RowProps): VNode {
 export function Coverage({ run }: { readonly run: Run }): VNode {
   return (
     <Panel id="coverage" title="Coverage">
-      <Facts rows={rowsOf(run)} />
+      <Facts rows={runFigureRows(run)} />
     </Panel>
   );
 }
 
-function rowsOf(run: Run): (readonly [string, string])[] {
+function runFigureRows(run: Run): (readonly [string, string])[] {
   const { faults, elections, endMs, operations } = run.data;
   const during = faults.reduce((sum, fault) => sum + fault.operations.ok, 0);
   const keys = describeKeyCount(run);

@@ -28,8 +28,8 @@ export function faultFigures({ data }: Run): ReadonlyMap<string, FaultFigures> {
     if (!isJsonObject(fault) || typeof fault['id'] !== 'string') continue;
     const gap = fault['longestGap'];
     byId.set(fault['id'], {
-      longestGapMs: numberOf(isJsonObject(gap) ? gap['lengthMs'] : undefined),
-      recoveryMs: numberOf(fault['recoveryMs']),
+      longestGapMs: optionalFigure(isJsonObject(gap) ? gap['lengthMs'] : undefined),
+      recoveryMs: optionalFigure(fault['recoveryMs']),
     });
   }
   return byId;
@@ -42,7 +42,7 @@ export function remainingFigures(name: string, data: Json): Json {
   return rest;
 }
 
-function numberOf(value: Json | undefined): number | undefined {
+function optionalFigure(value: Json | undefined): number | undefined {
   return typeof value === 'number' ? value : undefined;
 }
 

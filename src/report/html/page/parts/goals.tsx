@@ -55,7 +55,7 @@ export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
                   <Sign goal={goal} />
                 </td>
                 <td class="dim">
-                  <Prose text={detailOf(goal)} />
+                  <Prose text={goalDetail(goal)} />
                 </td>
               </tr>
             ))}
@@ -69,10 +69,10 @@ export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
 function PlacedGoal({ goal }: { readonly goal: Goal }): VNode {
   const isRuledOut = goal.evidence === undefined && !goal.required;
   return (
-    <li title={readable(`${goal.what}: ${detailOf(goal)}`)}>
+    <li title={readable(`${goal.what}: ${goalDetail(goal)}`)}>
       {readable(goal.test)}: <Sign goal={goal} />
       <div class="reason">
-        <Prose text={isRuledOut ? goal.advice : detailOf(goal)} />
+        <Prose text={isRuledOut ? goal.advice : goalDetail(goal)} />
       </div>
     </li>
   );
@@ -84,6 +84,6 @@ function Sign({ goal: { evidence, required, place } }: { readonly goal: Goal }):
   return required ? <span class="state unknown">open</span> : <span class="state dim">not tested</span>;
 }
 
-function detailOf({ evidence, lack, advice }: Goal): string {
+function goalDetail({ evidence, lack, advice }: Goal): string {
   return evidence ?? (lack === undefined || lack.includes(advice) ? (lack ?? advice) : `${lack}. ${advice}`);
 }

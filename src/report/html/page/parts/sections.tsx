@@ -3,7 +3,7 @@ import { type CheckerResult, describeImage, type Finding, isSkipped, openGoals, 
 import { adviceFor, describeClientLoss, describeWhen, nameScenarios, transactionsOf } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 import {
-  commandsOf,
+  checkerReason,
   countRules,
   describeDuration,
   describeFailedScenarios,
@@ -18,13 +18,13 @@ import {
   formatMs,
   formatNumber,
   levelLines,
+  nextStepCommands,
   onlyMeasures,
   outcomeByGate,
   overviewOfRun,
   overviewRows,
   plural,
   readable,
-  reasonOf,
   spaced,
   summaryLines,
   titleOfChecker,
@@ -84,7 +84,7 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
       <OverviewList rows={rows.filter(({ lines }) => lines.length > 0)} />
       <Note verdict={verdict} />
       <Chips label="Coverage" items={coverage(run)} />
-      <Commands commands={commandsOf(verdict)} />
+      <Commands commands={nextStepCommands(verdict)} />
     </Banner>
   );
 }
@@ -201,8 +201,8 @@ export function Checkers({ run }: { readonly run: Run }): VNode {
               </th>
               <td>
                 <span class={`verdict ${result.verdict}`}>{result.verdict}</span>
-                {result.findings.length === 0 ? null : <span class="dim"> {findingsOf(run, name, result.findings.length)}</span>}
-                <Reason text={reasonOf(run.data.verdict, name)} />
+                {result.findings.length === 0 ? null : <span class="dim"> {formatFindingCount(run, name, result.findings.length)}</span>}
+                <Reason text={checkerReason(run.data.verdict, name)} />
                 <Counts {...result} />
                 <RulesNotEvaluated result={result} />
               </td>
@@ -214,7 +214,7 @@ export function Checkers({ run }: { readonly run: Run }): VNode {
   );
 }
 
-function findingsOf({ data }: Run, checker: string, count: number): string {
+function formatFindingCount({ data }: Run, checker: string, count: number): string {
   const omitted = data.findingsOmitted[checker] ?? 0;
   return omitted === 0 ? plural(count, 'finding') : `${plural(count, 'finding')} shown, ${plural(omitted, 'more is', 'more are')} left out`;
 }

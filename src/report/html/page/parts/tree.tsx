@@ -15,7 +15,7 @@ const INLINE_FIELDS_MAX = 4;
 export function Tree({ value, name = '', depth = 0 }: { readonly value: Json; readonly name?: string; readonly depth?: number }): VNode {
   if (value === null || typeof value !== 'object' || depth >= DEPTH_MAX) return <Scalar name={name} value={value} />;
   if (Array.isArray(value) && value.length > NUMBERS_SHOWN_MAX && value.every((item) => typeof item === 'number'))
-    return <span>{rangeOf(value)}</span>;
+    return <span>{describeNumberRange(value)}</span>;
   const rows = tableRows(value);
   if (rows !== undefined) return <Table rows={rows} />;
   const entries: readonly (readonly [string, Json])[] = isJsonObject(value)
@@ -23,14 +23,14 @@ export function Tree({ value, name = '', depth = 0 }: { readonly value: Json; re
     : (value as readonly Json[]).map((item, i) => [String(i), item]);
   if (entries.length === 0) return <span class="dim">none</span>;
   if (!isJsonObject(value) && entries.every(([, item]) => isScalar(item)))
-    return <code>{entries.map(([, item]) => textOf(name, item)).join('  ')}</code>;
+    return <code>{entries.map(([, item]) => formatTreeValue(name, item)).join('  ')}</code>;
   const nested = entries.some(([, item]) => !isScalar(item));
   if (depth > 0 && !nested && entries.length <= INLINE_FIELDS_MAX) return <Inline entries={entries} />;
   return (
     <dl class={nested ? 'tree nested' : 'tree'}>
       {entries.slice(0, ROWS_MAX).map(([field, item]) => (
         <div key={field}>
-          <dt>{readable(titleOf(field))}</dt>
+          <dt>{readable(formatFieldTitle(field))}</dt>
           <dd>
             <Tree value={item} name={field} depth={depth + 1} />
           </dd>
@@ -48,7 +48,7 @@ function Inline({ entries }: { readonly entries: readonly (readonly [string, Jso
       {entries.map(([field, item], i) => (
         <span key={field}>
           {i === 0 ? '' : ', '}
-          <span class="dim">{readable(titleOf(field))}</span> {textOf(field, item)}
+          <span class="dim">{readable(formatFieldTitle(field))}</span> {formatTreeValue(field, item)}
         </span>
       ))}
     </span>
@@ -77,7 +77,7 @@ function Table({ rows }: { readonly rows: readonly NamedRow[] }): VNode {
           {named ? <td /> : null}
           {columns.map((column) => (
             <th key={column} scope="col" class={numeric.has(column) ? 'number' : ''}>
-              {readable(titleOf(column))}
+              {readable(formatFieldTitle(column))}
             </th>
           ))}
         </tr>
@@ -88,7 +88,7 @@ function Table({ rows }: { readonly rows: readonly NamedRow[] }): VNode {
             {named ? <th scope="row">{readable(name ?? '')}</th> : null}
             {columns.map((column) => (
               <td key={column} class={numeric.has(column) ? 'number' : ''}>
-                {fields[column] === undefined ? '' : textOf(column, fields[column])}
+                {fields[column] === undefined ? '' : formatTreeValue(column, fields[column])}
               </td>
             ))}
           </tr>
@@ -113,7 +113,7 @@ function isFlat(fields: JsonObject): boolean {
 }
 
 /** `[0, 213, ...]` -> `31 numbers from 0 to 213`. */
-function rangeOf(numbers: readonly number[]): string {
+function describeNumberRange(numbers: readonly number[]): string {
   const [low, high] = numbers.reduce(
     ([least, most], number) => [Math.min(least, number), Math.max(most, number)],
     [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY],
@@ -122,22 +122,22 @@ function rangeOf(numbers: readonly number[]): string {
 }
 
 function Scalar({ name, value }: { readonly name: string; readonly value: Json }): VNode {
-  return typeof value === 'string' && value.includes(' ') ? <span>{readable(value)}</span> : <code>{textOf(name, value)}</code>;
+  return typeof value === 'string' && value.includes(' ') ? <span>{readable(value)}</span> : <code>{formatTreeValue(name, value)}</code>;
 }
 
 function isScalar(value: Json): boolean {
   return value === null || typeof value !== 'object';
 }
 
-function textOf(name: string, value: Json): string {
+function formatTreeValue(name: string, value: Json): string {
   if (value === null) return '–';
   if (typeof value === 'number') return name.endsWith('Ms') ? formatMs(value) : formatNumber(value);
-  if (Array.isArray(value)) return value.map((item: Json) => textOf(name, item)).join(' ');
+  if (Array.isArray(value)) return value.map((item: Json) => formatTreeValue(name, item)).join(' ');
   return brief(typeof value === 'string' ? readable(value) : readableJson(value), TEXT_CHARS_MAX);
 }
 
 /** `p99Ms` -> `p99`, `okDuringFaults` -> `ok during faults`: the unit is shown with the value. */
-function titleOf(name: string): string {
+function formatFieldTitle(name: string): string {
   return spaced(name.replace(/Ms$/, ''));
 }
 

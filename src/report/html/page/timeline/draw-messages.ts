@@ -64,7 +64,7 @@ function drawEach(stage: Stage, first: number, end: number): void {
   const { from, to } = run.data.messages;
   const isNamed = end - first <= NAMED_MAX;
   for (let i = first; i < end; i += 1) {
-    const outcome = outcomeOf(run, i);
+    const outcome = messageOutcome(run, i);
     const x1 = xOf(stage, sentMs(run, i));
     const x2 = xOf(stage, arrivalMs(run, i));
     const y1 = yOfNode(stage, from[i] ?? 0);
@@ -83,7 +83,7 @@ interface Segment {
 
 function drawMessage({ context, run, theme, pinned }: Stage, message: number, outcome: MessageOutcome, { x1, x2, y1, y2 }: Segment): void {
   const isPinned = pinned?.kind === 'message' && pinned.message === message;
-  context.strokeStyle = outcome === 'lost' ? theme.red : colorOf(run, message, theme);
+  context.strokeStyle = outcome === 'lost' ? theme.red : messageColor(run, message, theme);
   const isPlain = outcome === 'arrived' || outcome === 'sent';
   context.lineWidth = isPinned ? 3 : isPlain ? 1 : 1.6;
   context.globalAlpha = outcome === 'sent' ? 0.6 : 0.9;
@@ -156,7 +156,7 @@ function drawMarks(stage: Stage, first: number, end: number): void {
 }
 
 /** Colour by the role of the sender: leader, ordinary role, or another role. */
-function colorOf(run: Run, message: number, theme: Theme): string {
+function messageColor(run: Run, message: number, theme: Theme): string {
   const sender = run.data.nodes[run.data.messages.from[message] ?? absent];
   const role = sender === undefined ? undefined : roleAt(sender, sentMs(run, message));
   if (role === undefined || role.leads === true) return theme.leader;
@@ -174,7 +174,7 @@ const FAST_SHARE = 0.1;
 
 const outcomeNames = Object.keys(messageOutcomeCodes) as MessageOutcome[];
 
-function outcomeOf({ data }: Run, message: number): MessageOutcome {
+function messageOutcome({ data }: Run, message: number): MessageOutcome {
   return outcomeNames[data.messages.fate[message] ?? messageOutcomeCodes.sent] ?? 'sent';
 }
 
@@ -188,7 +188,7 @@ export function arrivalMs(run: Run, message: number): number {
   const sent = sentMs(run, message);
   const until = untilUs[message] ?? absent;
   if (exact && until !== absent) return until / 1000;
-  const outcome = outcomeOf(run, message);
+  const outcome = messageOutcome(run, message);
   const oneWay = oneWayMs(run);
   if (outcome === 'held') return until / 1000 + oneWay;
   const step = run.data.plan.faults.find(({ id }) => id === run.data.faults[fault[message] ?? absent]?.id);
@@ -229,7 +229,7 @@ export function outcomeSentence(run: Run, message: number): string {
   const { untilUs, fault, exact } = run.data.messages;
   const until = formatSeconds((untilUs[message] ?? 0) / 1000, 3);
   const hasFault = (fault[message] ?? absent) !== absent;
-  const outcome = outcomeOf(run, message);
+  const outcome = messageOutcome(run, message);
   switch (outcome) {
     case 'arrived':
       return `Arrived at ${until}.`;

@@ -1,9 +1,9 @@
 import { firstIndex } from '../../../../core/index.ts';
 import type { IndexSeries, NodeTimeline, RoleChange } from '../../../data/index.ts';
-import { epochText, hasRoles, type Run, readyMs, restartsOf, valueAt } from '../../../story/run.ts';
+import { epochText, gracefulRestarts, hasRoles, type Run, readyMs, valueAt } from '../../../story/run.ts';
 import { formatCount, formatMs, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
-import { hatch, label, labelWithin, type Stage, smallFont, spanOf, type Theme, type View, xOf } from './layout.ts';
+import { hatch, label, labelWithin, type Stage, smallFont, type Theme, type View, visiblePixelSpan, xOf } from './layout.ts';
 
 const RESTART_WIDTH_MIN = 4;
 
@@ -23,7 +23,7 @@ export function drawNodes(stage: Stage): void {
     drawRestarts(stage, node, y + 2, lane - 5);
     drawStates(stage, node, y + 2, lane - 5);
     for (const death of run.data.deaths) {
-      const seen = death.node === node.node ? spanOf(stage, death.atMs, death.atMs) : undefined;
+      const seen = death.node === node.node ? visiblePixelSpan(stage, death.atMs, death.atMs) : undefined;
       if (seen === undefined) continue;
       context.textAlign = 'center';
       label(stage, '✕', seen.x, y + lane / 2, theme.red);
@@ -39,9 +39,9 @@ function drawRoles(stage: Stage, { roles }: NodeTimeline, y: number, height: num
   for (let i = first; i < roles.length; i += 1) {
     const change = roles[i];
     if (change === undefined || change.atMs > view.toMs) break;
-    const seen = spanOf(stage, change.atMs, change.untilMs ?? roles[i + 1]?.atMs ?? run.data.endMs);
+    const seen = visiblePixelSpan(stage, change.atMs, change.untilMs ?? roles[i + 1]?.atMs ?? run.data.endMs);
     if (seen === undefined) continue;
-    context.fillStyle = colorOf(change, ordinary, theme);
+    context.fillStyle = roleColor(change, ordinary, theme);
     const gap = seen.width > 3 && change.role !== roles[i + 1]?.role ? 1 : 0;
     context.fillRect(seen.x, y, seen.width - gap, height);
     if (change.leads === true)
@@ -55,7 +55,7 @@ function drawRoles(stage: Stage, { roles }: NodeTimeline, y: number, height: num
 function drawUp(stage: Stage, y: number, height: number): void {
   const { context, theme, run } = stage;
   const fromMs = readyMs(run);
-  const seen = fromMs === undefined ? undefined : spanOf(stage, fromMs, run.data.endMs);
+  const seen = fromMs === undefined ? undefined : visiblePixelSpan(stage, fromMs, run.data.endMs);
   if (seen === undefined) return;
   context.fillStyle = theme.follower;
   context.fillRect(seen.x, y, seen.width, height);
@@ -65,8 +65,8 @@ function drawUp(stage: Stage, y: number, height: number): void {
 /** A hollow box, because the node may finish its requests meanwhile. */
 function drawRestarts(stage: Stage, { node }: NodeTimeline, y: number, height: number): void {
   const { context, theme, run } = stage;
-  for (const { fromMs, toMs } of restartsOf(run, node)) {
-    const seen = spanOf(stage, fromMs, toMs);
+  for (const { fromMs, toMs } of gracefulRestarts(run, node)) {
+    const seen = visiblePixelSpan(stage, fromMs, toMs);
     if (seen === undefined) continue;
     const width = Math.max(RESTART_WIDTH_MIN, seen.width);
     context.fillStyle = theme.panel;
@@ -80,7 +80,7 @@ function drawRestarts(stage: Stage, { node }: NodeTimeline, y: number, height: n
 function drawStates(stage: Stage, { states }: NodeTimeline, y: number, height: number): void {
   const { context, theme } = stage;
   for (const { fromMs, toMs, state } of states) {
-    const seen = spanOf(stage, fromMs, toMs);
+    const seen = visiblePixelSpan(stage, fromMs, toMs);
     if (seen === undefined) continue;
     if (state === 'down') {
       context.fillStyle = theme.panel;
@@ -109,7 +109,7 @@ function leaderLabel(run: Run, { role, epoch }: RoleChange): string {
   return epoch === undefined ? readable(role) : epochText(run, epoch);
 }
 
-function colorOf({ role, leads }: RoleChange, ordinary: string | undefined, theme: Theme): string {
+function roleColor({ role, leads }: RoleChange, ordinary: string | undefined, theme: Theme): string {
   if (leads === true) return theme.leader;
   return role === ordinary ? theme.follower : theme.otherRole;
 }
@@ -251,7 +251,7 @@ export function drawService(stage: Stage): void {
   const { top, height } = layout.panels.service;
   label(stage, 'served', 0, top + height / 2);
   const paintOver = (fromMs: number, toMs: number, color: string, alpha: number) => {
-    const seen = spanOf(stage, fromMs, toMs);
+    const seen = visiblePixelSpan(stage, fromMs, toMs);
     if (seen === undefined) return undefined;
     context.fillStyle = color;
     context.globalAlpha = alpha;

@@ -1,7 +1,19 @@
 import { type Run, shades, weightAt } from '../../../story/run.ts';
 import { formatCount, formatMs, formatNumber } from '../../../words/index.ts';
 import { describeShare } from '../parts/figures.ts';
-import { label, labelWithin, monoFont, noteOver, paint, pixelOf, type Stage, shadeColors, smallFont, spanOf, xOf } from './layout.ts';
+import {
+  label,
+  labelWithin,
+  monoFont,
+  noteOver,
+  paint,
+  pixelOf,
+  type Stage,
+  shadeColors,
+  smallFont,
+  visiblePixelSpan,
+  xOf,
+} from './layout.ts';
 
 /** Up to this many operations in view are drawn one by one; more are combined by pixel. */
 const SINGLE_MAX = 1500;
@@ -38,7 +50,7 @@ function drawSingle(stage: Stage): void {
   const height = lane >= 5 ? lane - 2 : lane;
   // The worst outcome is drawn last, so that it is on top.
   for (const row of [...rows].sort((a, b) => run.shade(a) - run.shade(b))) {
-    const seen = spanOf(stage, run.startMs(row), run.endMs(row));
+    const seen = visiblePixelSpan(stage, run.startMs(row), run.endMs(row));
     if (seen === undefined) continue;
     const y = top + run.lane(row) * lane + (lane - height) / 2;
     const shade = run.shade(row);
@@ -89,7 +101,7 @@ function drawBinned(stage: Stage): void {
 function drawPinned(stage: Stage): void {
   const { context, layout, run, theme, pinned } = stage;
   if (pinned?.kind !== 'operation') return;
-  const seen = spanOf(stage, run.startMs(pinned.row), run.endMs(pinned.row));
+  const seen = visiblePixelSpan(stage, run.startMs(pinned.row), run.endMs(pinned.row));
   if (seen === undefined) return;
   const { top, lane } = layout.panels.clients;
   context.strokeStyle = theme.red;

@@ -1,5 +1,5 @@
 import { readable } from '../../../words/index.ts';
-import { label, labelWithin, type Stage, spanOf } from './layout.ts';
+import { label, labelWithin, type Stage, visiblePixelSpan } from './layout.ts';
 
 /** One bar for each time that a scenario ran. Those in which the current finding happened are marked. */
 export function drawScenarios(stage: Stage, current: number): void {
@@ -9,7 +9,7 @@ export function drawScenarios(stage: Stage, current: number): void {
   label(stage, 'scenario', 0, top + lane / 2);
   const { when, scenarios = [] } = run.findings[current]?.finding ?? {};
   for (const { result, span, lane: row } of layout.scenarioBars) {
-    const seen = spanOf(stage, span.fromMs, span.toMs);
+    const seen = visiblePixelSpan(stage, span.fromMs, span.toMs);
     if (seen === undefined) continue;
     const isNamed = scenarios.some(({ name, place }) => name === result.scenario && place === result.place);
     const isMarked = isNamed && when !== undefined && span.fromMs <= when.toMs && when.fromMs <= span.toMs;

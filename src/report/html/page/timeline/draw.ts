@@ -1,15 +1,15 @@
 import type { Run } from '../../../story/run.ts';
-import { linesOf, storyOf } from '../../../story/story.ts';
+import { citedTraceLines, storyOf } from '../../../story/story.ts';
 import { describeAffected, formatSeconds, namePhase, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
 import { harmOf, timeOfFinding } from '../finding/focus.ts';
-import { kindsOf, labelOfFinding } from '../finding/kinds.ts';
+import { cachedFindingKinds, labelOfFinding } from '../finding/kinds.ts';
 import { drawMessages } from './draw-messages.ts';
 import { drawApplied, drawClocks, drawNodes, drawService, visibleRows } from './draw-nodes.ts';
 import { drawLatency, drawOperations, drawRate } from './draw-operations.ts';
 import { drawScenarios } from './draw-scenarios.ts';
 import { drawInfluence } from './influence.ts';
-import { hatch, label, labelWithin, type Stage, smallFont, spanOf, ticksOf, xOf } from './layout.ts';
+import { chooseAxisTicks, hatch, label, labelWithin, type Stage, smallFont, visiblePixelSpan, xOf } from './layout.ts';
 import { placeLabels } from './place-labels.ts';
 
 const TICK_WIDTH = 90;
@@ -47,7 +47,7 @@ export function draw(base: Omit<Stage, 'rows'>, filter: Filter | undefined, curr
 
 function drawGrid(stage: Stage): void {
   const { context, layout, theme, view } = stage;
-  const { ticks, decimals } = ticksOf(view, layout.plotWidth / TICK_WIDTH);
+  const { ticks, decimals } = chooseAxisTicks(view, layout.plotWidth / TICK_WIDTH);
   const { axis } = layout.panels;
   for (const tick of ticks) {
     const x = Math.round(xOf(stage, tick)) + 0.5;
@@ -68,12 +68,12 @@ function drawBands(stage: Stage): void {
   const { faults } = layout.panels;
   const top = faults.top + faults.height;
   const bands = run.data.faults.flatMap(({ span, state }) =>
-    span === undefined || state === 'missing' || state === 'merged' ? [] : (spanOf(stage, span.fromMs, span.toMs) ?? []),
+    span === undefined || state === 'missing' || state === 'merged' ? [] : (visiblePixelSpan(stage, span.fromMs, span.toMs) ?? []),
   );
   context.fillStyle = theme.band;
   if (bands.length <= BANDS_MAX) for (const { x, width } of bands) context.fillRect(x, top, width, layout.height - top);
   for (const { fromMs, toMs } of run.data.lags) {
-    const seen = spanOf(stage, fromMs, toMs);
+    const seen = visiblePixelSpan(stage, fromMs, toMs);
     if (seen === undefined) continue;
     context.globalAlpha = 0.55;
     hatch(stage, seen.x, top, Math.max(2, seen.width), layout.height - top, theme.dim, 6);
@@ -87,7 +87,7 @@ function drawPhases(stage: Stage): void {
   if (height === 0) return;
   label(stage, 'phase', 0, top + height / 2);
   for (const { name, fromMs, toMs } of run.data.phases) {
-    const seen = spanOf(stage, fromMs, toMs);
+    const seen = visiblePixelSpan(stage, fromMs, toMs);
     if (seen === undefined || toMs <= fromMs) continue;
     context.fillStyle = theme.line;
     context.fillRect(seen.x, top + 1, Math.max(1, seen.width - 1), height - 2);
@@ -97,7 +97,7 @@ function drawPhases(stage: Stage): void {
 
 /** By index, the time of each finding that has a flag: the first of each kind, and the current one. */
 export function flagTimes(run: Run, current: number): (number | undefined)[] {
-  const flagged = new Set([current, ...kindsOf(run).map(({ findings }) => findings[0])]);
+  const flagged = new Set([current, ...cachedFindingKinds(run).map(({ findings }) => findings[0])]);
   return run.findings.map(({ finding }, i) => (flagged.has(i) ? timeOfFinding(run, finding) : undefined));
 }
 
@@ -107,9 +107,9 @@ function drawFindings(stage: Stage, current: number): void {
   context.textAlign = 'center';
   const flags: number[] = [];
   const times = flagTimes(run, current);
-  for (const i of new Set([current, ...kindsOf(run).map(({ findings }) => findings[0])])) {
+  for (const i of new Set([current, ...cachedFindingKinds(run).map(({ findings }) => findings[0])])) {
     const atMs = times[i];
-    const seen = atMs === undefined ? undefined : spanOf(stage, atMs, atMs);
+    const seen = atMs === undefined ? undefined : visiblePixelSpan(stage, atMs, atMs);
     if (seen === undefined) continue;
     context.fillStyle = theme.red;
     context.globalAlpha = i === current ? 1 : 0.45;
@@ -137,7 +137,7 @@ function drawFaults(stage: Stage, current: number): void {
   label(stage, 'faults', 0, top + lane / 2);
   for (const [i, fault] of run.data.faults.entries()) {
     const row = layout.faultLanes[i];
-    const seen = fault.span === undefined ? undefined : spanOf(stage, fault.span.fromMs, fault.span.toMs);
+    const seen = fault.span === undefined ? undefined : visiblePixelSpan(stage, fault.span.fromMs, fault.span.toMs);
     if (row === undefined || seen === undefined) continue;
     const y = top + row * lane + 1;
     const hollow = fault.state !== 'in-force' && fault.state !== 'unended';
@@ -192,7 +192,7 @@ function drawFindingMarks(stage: Stage, current: number): void {
   context.font = smallFont;
   const parts = [finding, harmOf(run, current) ?? []].flat().flatMap((each) => [...(storyOf(run, each)?.parts ?? [])]);
   const marks = [...new Map(parts)].flatMap(([row, role]) => {
-    const seen = spanOf(stage, run.startMs(row), run.endMs(row));
+    const seen = visiblePixelSpan(stage, run.startMs(row), run.endMs(row));
     if (seen === undefined) return [];
     const frame = { x: seen.x - 1.5, y: top + run.lane(row) * lane - 0.5, width: seen.width + 3, height: lane };
     return [{ role, frame, labelWidth: context.measureText(role).width + 8 }];
@@ -214,9 +214,9 @@ function drawFindingMarks(stage: Stage, current: number): void {
     context.lineTo(box.x > frame.x ? box.x : box.x + box.width, box.y + box.height / 2);
     context.stroke();
   }
-  for (const { node, atMs } of linesOf(run, finding)) {
+  for (const { node, atMs } of citedTraceLines(run, finding)) {
     const index = run.data.nodes.findIndex((each) => each.node === node);
-    if (index < 0 || spanOf(stage, atMs, atMs) === undefined) continue;
+    if (index < 0 || visiblePixelSpan(stage, atMs, atMs) === undefined) continue;
     const { top: nodesTop, lane: nodeLane } = layout.panels.nodes;
     context.beginPath();
     context.arc(xOf(stage, atMs), nodesTop + index * nodeLane + nodeLane / 2, MARK_RADIUS, 0, 7);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { messageOutcomeCodes } from '../../../data/index.ts';
 import type { Run } from '../../../story/run.ts';
-import { influenceOf } from './influence.ts';
+import { pinnedInfluence } from './influence.ts';
 
 /** Messages `[from, to, sentMs, arrivedMs]` between four nodes, in the order of sending. */
 function runWith(messages: readonly (readonly [number, number, number, number])[], fates: Readonly<Record<number, number>> = {}): Run {
@@ -19,12 +19,14 @@ it('follows chains of messages in both directions', () => {
     [2, 3, 35, 50],
     [2, 3, 45, 60],
   ]);
-  expect(influenceOf(run, { kind: 'node', node: 1, atMs: 30 })).toEqual({
+  expect(pinnedInfluence(run, { kind: 'node', node: 1, atMs: 30 })).toEqual({
     causesUntilMs: [10, 30, 25, undefined],
     // The message of 35 ms was sent before anything of node 1 had arrived.
     effectsFromMs: [undefined, 30, 40, 60],
   });
-  expect(influenceOf(run, { kind: 'message', message: 2, atMs: 37 })).toEqual(influenceOf(run, { kind: 'node', node: 1, atMs: 30 }));
+  expect(pinnedInfluence(run, { kind: 'message', message: 2, atMs: 37 })).toEqual(
+    pinnedInfluence(run, { kind: 'node', node: 1, atMs: 30 }),
+  );
 });
 
 it('does not follow lost messages, or those that come after the event', () => {
@@ -36,7 +38,7 @@ it('does not follow lost messages, or those that come after the event', () => {
     ],
     { 1: messageOutcomeCodes.lost },
   );
-  expect(influenceOf(lost, { kind: 'node', node: 1, atMs: 25 })).toEqual({
+  expect(pinnedInfluence(lost, { kind: 'node', node: 1, atMs: 25 })).toEqual({
     causesUntilMs: [10, 25, undefined, undefined],
     effectsFromMs: [undefined, 25, undefined, undefined],
   });

@@ -2,7 +2,7 @@ import { messageOutcomeCodes } from '../../../data/index.ts';
 import type { Run } from '../../../story/run.ts';
 import { arrivalMs, sentMs, yOfNode } from './draw-messages.ts';
 import type { Hit } from './layout.ts';
-import { label, type Stage, smallFont, spanOf } from './layout.ts';
+import { label, type Stage, smallFont, visiblePixelSpan } from './layout.ts';
 
 /** What an event may have to do with the other nodes, according to the messages between them. */
 export interface Influence {
@@ -21,7 +21,7 @@ export function drawInfluence(stage: Stage): void {
   const found = stage.layout.panels.messages.height === 0 || pinned === undefined ? undefined : rememberedInfluence(run, pinned);
   if (found === undefined) return;
   const mark = (node: number, fromMs: number, toMs: number, color: string, text: string): void => {
-    const seen = spanOf(stage, fromMs, toMs);
+    const seen = visiblePixelSpan(stage, fromMs, toMs);
     if (seen === undefined) return;
     const y = yOfNode(stage, node);
     context.fillStyle = color;
@@ -38,14 +38,14 @@ export function drawInfluence(stage: Stage): void {
 
 /** Drawing repeats with every move of the view, and the search takes a while in a long run. */
 function rememberedInfluence(run: Run, pinned: Hit): Influence | undefined {
-  if (!influences.has(pinned)) influences.set(pinned, influenceOf(run, pinned));
+  if (!influences.has(pinned)) influences.set(pinned, pinnedInfluence(run, pinned));
   return influences.get(pinned);
 }
 
 const influences: WeakMap<Hit, Influence | undefined> = new WeakMap();
 
 /** The influence of a pinned message or moment of a node. Undefined if the arrivals of messages were not recorded. */
-export function influenceOf(run: Run, pinned: Hit): Influence | undefined {
+export function pinnedInfluence(run: Run, pinned: Hit): Influence | undefined {
   if (!run.data.messages.exact) return undefined;
   if (pinned.kind === 'node') return influence(run, pinned.node, pinned.atMs);
   if (pinned.kind === 'message') return influence(run, run.data.messages.from[pinned.message] ?? 0, sentMs(run, pinned.message));

@@ -193,7 +193,7 @@ export function isWhole(view: View, endMs: number): boolean {
 }
 
 /** Round times for the axis, about `count` of them, and the number of decimals needed to distinguish them. */
-export function ticksOf({ fromMs, toMs }: View, count: number): { readonly ticks: readonly number[]; readonly decimals: number } {
+export function chooseAxisTicks({ fromMs, toMs }: View, count: number): { readonly ticks: readonly number[]; readonly decimals: number } {
   const raw = (toMs - fromMs) / Math.max(1, count);
   const power = 10 ** Math.floor(Math.log10(raw));
   const step = power * ([1, 2, 5, 10].find((factor) => factor * power >= raw) ?? 10);
@@ -229,7 +229,7 @@ export function msOf({ view, layout }: Pick<Stage, 'view' | 'layout'>, x: number
 }
 
 /** The visible part of a time span, in CSS pixels; undefined if no part is visible. */
-export function spanOf(stage: Stage, fromMs: number, toMs: number): { readonly x: number; readonly width: number } | undefined {
+export function visiblePixelSpan(stage: Stage, fromMs: number, toMs: number): { readonly x: number; readonly width: number } | undefined {
   const { view, layout } = stage;
   if (toMs < view.fromMs || fromMs > view.toMs) return undefined;
   const left = Math.max(xOf(stage, fromMs), layout.plotLeft);

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { NodeLines, NodeTimeline } from '../../../data/index.ts';
 import type { Run } from '../../../story/run.ts';
 import { formatSeconds, plural, readable } from '../../../words/index.ts';
-import { momentsOf } from '../finding/focus.ts';
+import { findingMoments } from '../finding/focus.ts';
 import { describeCondition, describeProgress, linesUntil } from './moment.ts';
 
 const FEW_LINES = 2;
@@ -36,7 +36,7 @@ export function MomentPanel({ run, atMs, current, select, step }: MomentProps): 
             ›
           </button>
         </span>
-        {momentsOf(run, current).map((moment, i) => (
+        {findingMoments(run, current).map((moment, i) => (
           <button key={i} type="button" aria-pressed={Math.abs(moment.atMs - atMs) < 0.001} onClick={() => select(moment.atMs)}>
             {moment.name}, {formatSeconds(moment.atMs, 3)}
           </button>

@@ -1,7 +1,7 @@
 /** What the record says about each node at one moment. A value that is not exact comes with its age. */
 import { firstIndex, type Ms } from '../../../../core/index.ts';
 import type { NodeLine, NodeLines, NodeTimeline } from '../../../data/index.ts';
-import { epochText, hasRoles, type Run, readyMs, restartsOf, roleAgeMs, roleAt, stateAt } from '../../../story/run.ts';
+import { epochText, gracefulRestarts, hasRoles, type Run, readyMs, roleAgeMs, roleAt, stateAt } from '../../../story/run.ts';
 import { formatMs, readable } from '../../../words/index.ts';
 
 /** The address and the nodes' reports have times in microseconds, and the history in nanoseconds. */
@@ -11,7 +11,7 @@ const ROUNDING_MS: Ms = 0.001;
 export function describeCondition(run: Run, node: NodeTimeline, atMs: Ms): string {
   const state = stateAt(node, atMs);
   if (state === 'down') return 'down';
-  if (restartsOf(run, node.node).some(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs)) return 'restarting gracefully';
+  if (gracefulRestarts(run, node.node).some(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs)) return 'restarting gracefully';
   if (!hasRoles(run)) return state ?? (atMs >= (readyMs(run) ?? Number.POSITIVE_INFINITY) ? 'up' : 'not known to be up yet');
   const role = describeRole(run, node, atMs);
   return state === undefined ? role : `${state}, ${role}`;
@@ -40,7 +40,7 @@ export function describeProgress(run: Run, node: NodeTimeline, name: 'committed'
 }
 
 function hasStoppedBetween(run: Run, node: NodeTimeline, fromMs: Ms, toMs: Ms): boolean {
-  const stops = [...node.states.filter(({ state }) => state === 'down'), ...restartsOf(run, node.node)];
+  const stops = [...node.states.filter(({ state }) => state === 'down'), ...gracefulRestarts(run, node.node)];
   return stops.some((stop) => stop.fromMs >= fromMs && stop.fromMs <= toMs);
 }
 

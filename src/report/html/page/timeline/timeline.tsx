@@ -4,7 +4,7 @@ import type { RoleChange } from '../../../data/index.ts';
 import { hasRoles, type Run } from '../../../story/run.ts';
 import { formatCount, formatSeconds, plural, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
-import { findingAfter, kindsOf, labelOfFinding } from '../finding/kinds.ts';
+import { cachedFindingKinds, findingAfter, labelOfFinding } from '../finding/kinds.ts';
 import { useWidth } from '../parts/use-width.ts';
 import { Card } from './card.tsx';
 import { draw, flagTimes } from './draw.ts';
@@ -64,7 +64,7 @@ export function Timeline(props: TimelineProps): VNode {
   });
 
   const { endMs } = run.data;
-  const { lag, text } = summaryOf(run);
+  const { lag, text } = summarizeTimeline(run);
   return (
     <section ref={element} aria-labelledby="run" class="timeline">
       <div class="heading">
@@ -126,7 +126,7 @@ export function Timeline(props: TimelineProps): VNode {
 
 /** Buttons for the previous and the next kind of finding, for use without a keyboard. */
 function Steps({ run, current, show }: Pick<TimelineProps, 'run' | 'current' | 'show'>): VNode {
-  const { length: count } = kindsOf(run);
+  const { length: count } = cachedFindingKinds(run);
   const step = (direction: 1 | -1): void => show(findingAfter(run, current, direction) ?? 0);
   return (
     <span class="steps">
@@ -141,7 +141,7 @@ function Steps({ run, current, show }: Pick<TimelineProps, 'run' | 'current' | '
   );
 }
 
-function summaryOf({ data, laneCount, findings }: Run): { readonly lag: boolean; readonly text: string } {
+function summarizeTimeline({ data, laneCount, findings }: Run): { readonly lag: boolean; readonly text: string } {
   const text = `Timeline of ${plural(data.operations.count, 'operation')} of ${plural(laneCount, 'client')}, ${plural(data.faults.length, 'fault')}, ${plural(data.nodes.length, 'node')} and ${plural(findings.length, 'finding')}; the tables of this page have the same data`;
   return { lag: data.lags.length > 0, text };
 }

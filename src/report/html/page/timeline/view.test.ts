@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { centerOn, clamp, isWhole, panBy, SPAN_MIN_MS, ticksOf, type View, wholeRun, zoomAt } from './layout.ts';
+import { centerOn, chooseAxisTicks, clamp, isWhole, panBy, SPAN_MIN_MS, type View, wholeRun, zoomAt } from './layout.ts';
 
 const endMs = 30_000;
 const inside = ({ fromMs, toMs }: View) => fromMs >= 0 && toMs <= endMs + 1e-6 && toMs - fromMs >= SPAN_MIN_MS - 1e-6;
@@ -33,8 +33,11 @@ describe('the view of the time axis', () => {
   });
 
   it('has round times with as many decimals as needed to distinguish them', () => {
-    expect(ticksOf({ fromMs: 0, toMs: 30_000 }, 6)).toEqual({ ticks: [0, 5000, 10_000, 15_000, 20_000, 25_000, 30_000], decimals: 0 });
-    const { ticks, decimals } = ticksOf({ fromMs: 18_410, toMs: 18_420 }, 10);
+    expect(chooseAxisTicks({ fromMs: 0, toMs: 30_000 }, 6)).toEqual({
+      ticks: [0, 5000, 10_000, 15_000, 20_000, 25_000, 30_000],
+      decimals: 0,
+    });
+    const { ticks, decimals } = chooseAxisTicks({ fromMs: 18_410, toMs: 18_420 }, 10);
     expect(ticks).toHaveLength(11);
     expect(decimals).toBe(3);
   });

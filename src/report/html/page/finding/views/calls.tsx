@@ -7,9 +7,9 @@ import {
   describeGaps,
   describeOmitted,
   diagramOf,
+  endpointLabel,
   isLost,
   type Note,
-  nameOf,
 } from '../../../../story/call-diagram.ts';
 import type { Run } from '../../../../story/run.ts';
 import { formatSeconds } from '../../../../words/index.ts';
@@ -50,7 +50,7 @@ function Story({ run, finding, story, gaps, isOpen }: StoryProps): VNode {
   const citation = transactionsOf(finding)?.transactions.find(({ invoke }) => invoke === story.invoke)?.steps[0]?.text;
   const diagram = diagramOf(story, run.data.faults, citation ?? '');
   const { lifelines } = diagram;
-  const rows = [...diagram.rows, ...timeoutOf(run, story)].sort((a, b) => a.atMs - b.atMs);
+  const rows = [...diagram.rows, ...timeoutNotes(run, story)].sort((a, b) => a.atMs - b.atMs);
   return (
     <details class="call-story" open={isOpen}>
       <summary>
@@ -65,7 +65,7 @@ function Story({ run, finding, story, gaps, isOpen }: StoryProps): VNode {
         <div class="call-diagram" style={{ '--lifelines': Math.max(1, lifelines.length) }}>
           <div class="call-heads">
             {lifelines.map((name) => (
-              <b key={name}>{readable(nameOf(name))}</b>
+              <b key={name}>{readable(endpointLabel(name))}</b>
             ))}
           </div>
           <ol>
@@ -85,7 +85,7 @@ function Story({ run, finding, story, gaps, isOpen }: StoryProps): VNode {
 }
 
 /** A call that times out ends without a message, so only the history knows its end. */
-function timeoutOf(run: Run, { invoke }: CallStory): Note[] {
+function timeoutNotes(run: Run, { invoke }: CallStory): Note[] {
   const row = run.rowOfEvent(invoke);
   if (row === undefined) return [];
   const { client, error } = run.describe(row);

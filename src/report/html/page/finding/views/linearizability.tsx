@@ -4,7 +4,7 @@ import { PROOF_ROWS_MAX, readExplanation, type Scene, type SmallestProof } from 
 import type { OperationRows, Run } from '../../../../story/run.ts';
 import { anchorOf } from '../../../../story/story.ts';
 import { Diagram, OperationsTable } from '../diagram.tsx';
-import { factsOf, whyNotSentences } from '../facts.ts';
+import { describeMoment, whyNotSentences } from '../facts.ts';
 
 interface Props {
   readonly run: Run;
@@ -30,7 +30,9 @@ export function Operations({ run, finding, order, proof, steps, show }: Props & 
             {smallest === undefined ? null : <p class="caption">{describeProof(smallest)}</p>}
           </div>
         )}
-        <Sentences sentences={steps.length > 0 || anchor === undefined ? steps : factsOf(run, state?.atMs ?? anchor.atMs, order, state)} />
+        <Sentences
+          sentences={steps.length > 0 || anchor === undefined ? steps : describeMoment(run, state?.atMs ?? anchor.atMs, order, state)}
+        />
       </div>
       {main === undefined ? null : (
         <div class="scroll">

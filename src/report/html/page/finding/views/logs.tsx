@@ -1,11 +1,11 @@
 import type { VNode } from 'preact';
 import { type Finding, readable, readableJson } from '../../../../../core/index.ts';
-import { type Log, logsOf } from '../../../../../findings/index.ts';
+import { type Log, readLogsEvidence } from '../../../../../findings/index.ts';
 import { list } from '../../../../story/story.ts';
 
 /** The nodes' logs side by side, with differing entries and the index of the finding marked. */
 export function Logs({ finding }: { readonly finding: Finding }): VNode | null {
-  const { logs = [], index: about } = logsOf(finding) ?? {};
+  const { logs = [], index: about } = readLogsEvidence(finding) ?? {};
   if (logs.length === 0) return null;
   const indexes = [...new Set(logs.flatMap(({ entries }) => [...(entries?.keys() ?? [])]))].sort((a, b) => a - b);
   return (
@@ -32,7 +32,7 @@ export function Logs({ finding }: { readonly finding: Finding }): VNode | null {
               </th>
               {logs.map((log) => (
                 <td key={log.name}>
-                  <code>{cellOf(log, index)}</code>
+                  <code>{formatLogCell(log, index)}</code>
                 </td>
               ))}
             </tr>
@@ -68,7 +68,7 @@ function rowClass(logs: readonly Log[], index: number, about: number | undefined
   return [differsAt(logs, index) ? 'differs' : [], index === about ? 'about' : [], isAfterGap ? 'after-gap' : []].flat().join(' ');
 }
 
-function cellOf({ entries, lastIndex }: Log, index: number): string {
+function formatLogCell({ entries, lastIndex }: Log, index: number): string {
   const entry = entries?.get(index);
   if (entries === undefined) return 'not known';
   if (entry === undefined) return lastIndex !== undefined && index > lastIndex ? `ends at ${lastIndex}` : '…';
