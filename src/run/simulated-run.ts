@@ -162,7 +162,7 @@ class Simulation {
     const writer = this.#writer;
     const { onEvent, note, askGate, reproduce, scenarioBase } = this.#options;
     const line = (text: string): void => {
-      writer?.event(text);
+      this.#record.write((files) => files.event(text));
       onEvent?.(text);
     };
     const options = {
@@ -210,14 +210,13 @@ class Simulation {
   #phasesIn(cluster: SimulatedCluster): RunPhasesResult {
     const { system, workload } = this.#system;
     const record = this.#record;
-    const writer = this.#writer;
     const { onTrace, onObservation } = this.#options;
     this.#calls = record.recordCalls(cluster);
     cluster.observe({
       ...record.observer(),
       trace: (item) => {
         record.trace(item);
-        if (item.kind === 'event') writer?.trace(item.event);
+        if (item.kind === 'event') record.write((writer) => writer.trace(item.event));
         onTrace?.(item);
       },
     });
@@ -271,7 +270,7 @@ class Simulation {
   }
 
   #log(node: NodeId, atMs: Ms, line: string): void {
-    this.#writer?.log(node, `[${atMs.toFixed(3)} ms] ${this.#secrets?.maskLine(line) ?? line}`);
+    this.#record.write((writer) => writer.log(node, `[${atMs.toFixed(3)} ms] ${this.#secrets?.maskLine(line) ?? line}`));
     this.#record.assertions.logLine(node, line, `the output of ${node}`);
     this.#record.logs.logLine(node, this.#secrets?.maskLine(line) ?? line, atMs);
   }

@@ -143,7 +143,7 @@ export class RunRecord {
   }
 
   event(event: HistoryEvent): void {
-    this.#write((writer) => writer.history(this.#options.secrets?.maskEvent(event) ?? event));
+    this.write((writer) => writer.history(this.#options.secrets?.maskEvent(event) ?? event));
     this.history.push(event);
     this.counts.history(event);
     this.#checkers.history(event);
@@ -174,11 +174,11 @@ export class RunRecord {
   }
 
   note(note: Parameters<RunWriter['note']>[0]): void {
-    this.#write((writer) => writer.note(this.#masked(note, noteShape)));
+    this.write((writer) => writer.note(this.#masked(note, noteShape)));
   }
 
   observation(observation: NodeObservation): void {
-    this.#write((writer) => writer.observation(this.#masked(observation, observationShape)));
+    this.write((writer) => writer.observation(this.#masked(observation, observationShape)));
     this.statuses.add(observation);
     this.#checkers.observation(observation);
   }
@@ -296,7 +296,7 @@ export class RunRecord {
     } catch (error) {
       const unreported: RunVerdict = { ...verdictWith(outcome.broken ?? toError(error)), noReport: true };
       // If only the report failed, the stored verdict must not remain a pass.
-      this.#write(() => writer.verdict(unreported));
+      this.write(() => writer.verdict(unreported));
       return unreported;
     }
   }
@@ -353,7 +353,8 @@ export class RunRecord {
     return this.#options.secrets?.maskValue(value, shape) ?? value;
   }
 
-  #write(write: (writer: RunWriter) => void): void {
+  /** A failure breaks the run instead of being thrown, because a simulated node that caused the write would seem to have crashed. */
+  write(write: (writer: RunWriter) => void): void {
     const { writer, writeFailed } = this.#options;
     if (!this.#canWrite || writer === undefined) return;
     try {

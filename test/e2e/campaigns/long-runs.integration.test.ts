@@ -1,9 +1,10 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RunVerdict } from '../../../src/core/index.ts';
 import { until } from '../../../src/test-wait.ts';
-import { latestRun, makeFolder, runCli, startCli } from '../support/test-cli.ts';
+import { latestRun, main, makeFolder, runCli, startCli } from '../support/test-cli.ts';
 import { writeSuite } from '../support/test-suites.ts';
 
 const folder = makeFolder();
@@ -123,6 +124,22 @@ it('checks a history that does not fit into memory like a short one, and leaves 
   expect(readdirSync(dir).filter((name) => name.startsWith('.'))).toEqual([]);
   const checked = await cli('check', dir, '--reporter', 'json');
   expect(JSON.parse(checked.stdout).runs[0]).toMatchObject({ outcome: 'pass', ops: verdict.ops });
+});
+
+// The mount is private to the command, and disappears with it.
+const canMount = spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'none', folder.path]).status === 0;
+
+it.skipIf(!canMount).each(['1m', '2m', '3m', '4m'])('a full results disk of %s breaks a simulated run, and blames no node', (size) => {
+  mkdirSync(join(folder.path, 'small'), { recursive: true });
+  const script = `mount -t tmpfs -o size=${size} none small && exec "$@"`;
+  const command = [process.execPath, main, 'run', '--world', 'simulated', '--seed', '1', '--results', 'small'];
+  const { status, stdout, stderr } = spawnSync('unshare', ['-rm', 'sh', '-c', script, 'sh', ...command], {
+    cwd: folder.path,
+    encoding: 'utf8',
+  });
+  expect(status, stdout + stderr).toBe(255);
+  expect(stdout).toMatch(/^BROKEN.*ENOSPC/ms);
+  expect(stdout).not.toContain('crashed');
 });
 
 it('an interrupted run does not blame a node for the majority phase that it left out', async () => {
