@@ -32,10 +32,10 @@ session.connect();
 await session.post('Profiler.enable');
 await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
 const { drawPlan } = await import(compiled('src/campaign/explore/index.js'));
-const { subjectOf } = await import(compiled('src/cli/options/subject.js'));
+const { subjectWithoutPlans } = await import(compiled('src/cli/options/subject.js'));
 const { simulateRun, summarize } = await import(compiled('src/run/index.js'));
 
-const { entries } = await subjectOf(undefined, { bug: [], nodeArg: [] }, 'simulated');
+const { entries } = await subjectWithoutPlans(undefined, { bug: [], nodeArg: [] }, 'simulated');
 const outcomes = new Map();
 const reached = new Map();
 for (let seed = firstSeed; seed < firstSeed + seedCount; seed += 1) {

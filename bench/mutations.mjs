@@ -47,7 +47,7 @@ const mutations = [
   ],
   ['src/store/files.ts', "errorCode(error) === 'EPERM'", "errorCode(error) === 'ESRCH'", 'src/store/running'],
   ['src/store/campaigns.ts', 'newestMs < startedAt.getTime() ? startedAt', 'newestMs > 0 ? startedAt'],
-  ['src/run/record/figures.ts', "if (ended !== 'ok' || toMs === undefined ||", 'if (toMs === undefined ||', 'src/campaign/gate/figures'],
+  ['src/run/record/figures.ts', "if (ended !== 'ok' || overlapsAny(", 'if (overlapsAny(', 'src/campaign/gate/figures'],
   ['src/run/phases/liveness.ts', 'system.from !== undefined && okCount === 0', 'system.from !== undefined'],
   ['src/run/phases/liveness.ts', 'return isHealed && !start.isReady;', 'return !start.isReady;', 'src/run/phases/late-starts'],
   ['src/campaign/merge.ts', "return outcome === 'inconclusive' || outcome === 'broken';", "return outcome === 'broken';"],

@@ -24,11 +24,11 @@ import {
   aJsonValue,
   aString,
   checked,
-  enumSchema,
   expectThat,
   isPort,
   isRequest,
-  listSchema,
+  listOf,
+  oneOf,
   type Schema,
   shape,
   that,
@@ -44,13 +44,13 @@ export const timing: Schema = that('{ roundMs, failoverMs: [shortest, longest] }
 
 export function nodeGroupsSchema({ nodes }: ClusterView): Schema {
   const isGroup = (group: unknown): boolean => Array.isArray(group) && group.every((node) => nodes.includes(node));
-  return listSchema(`a list of groups, each a list of nodes (${nodes.join(', ')})`, isGroup);
+  return listOf(`a list of groups, each a list of nodes (${nodes.join(', ')})`, isGroup);
 }
 
 export const queue: Schema = shape(
   'the promises of a queue',
   {},
-  { delivery: enumSchema(deliveries), unansweredDequeue: enumSchema(unansweredDequeues) },
+  { delivery: oneOf(deliveries), unansweredDequeue: oneOf(unansweredDequeues) },
 );
 
 const aNumber = z.number('a number');
@@ -105,8 +105,8 @@ const container = {
   image: aString,
   user: aString,
   data: z.array(absolutePath, 'a list of folders'),
-  mounts: z.array(z.object({ type: enumSchema(['volume', 'bind', 'tmpfs', 'text']), target: absolutePath }), 'a list of mounts'),
-  pid1: enumSchema(['program', 'init']),
+  mounts: z.array(z.object({ type: oneOf(['volume', 'bind', 'tmpfs', 'text']), target: absolutePath }), 'a list of mounts'),
+  pid1: oneOf(['program', 'init']),
 };
 
 export function withCompleteCommand(launch: (launch: NodeLaunch) => Partial<LaunchCommand>): ServiceNodes['launch'] {

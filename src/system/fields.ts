@@ -25,7 +25,7 @@ import { withCheckedModel } from './guard-workload.ts';
 import type { Guard } from './module-failure.ts';
 import { sameStatus } from './same-status.ts';
 import * as is from './schemas.ts';
-import { aFunction, aName, aString, expectThat, listSchema, names, type Schema, that, trueOrFalse } from './schemas.ts';
+import { aFunction, aName, aString, expectThat, listOf, names, type Schema, that, trueOrFalse } from './schemas.ts';
 import { isJson, isPlainObject, isText, isThenable } from './values.ts';
 
 /** A field applies to the nodes of one service or to the whole run. With `both`, the run and each service have their own value. */
@@ -147,7 +147,7 @@ export const fieldGroups: Table = {
       schema: that('the name of an image', (value) => isText(value) && value !== ''),
       ...yaml('text', 'The container image that it runs, as skopeo or Docker names it.'),
     },
-    aliases: { schema: listSchema('a list of host names', isHostName) },
+    aliases: { schema: listOf('a list of host names', isHostName) },
     hostname: { schema: that('a host name', isHostName) },
     address: {
       schema: that('an IPv4 address outside 127.0.0.0/8', (value) => isText(value) && isIPv4(value) && !/^(?:0|127)\./.test(value)),
@@ -239,7 +239,7 @@ export const fieldGroups: Table = {
   },
   promises: {
     whoServes: {
-      ...promising(1, answers.groupsOf, []),
+      ...promising(1, answers.nodeGroupsSchema, []),
       ...yaml('quorum', 'How many of its nodes it needs in order to serve. Default: that of `use`, or else `all`.'),
     },
     tolerates: promising(1, trueOrFalse, true),
@@ -253,11 +253,11 @@ export const fieldGroups: Table = {
     observe: returning(answers.observation, undefined),
     traceContains: nameList,
     readLog: returning(answers.logs, undefined),
-    roles: { schema: listSchema('a list of names that each begin with a letter', is.isName) },
+    roles: { schema: listOf('a list of names that each begin with a letter', is.isName) },
     epochName: { schema: that('a word like "term"', is.isName) },
-    sometimes: { schema: listSchema('a list of names of 1 to 200 characters', isAssertionName) },
+    sometimes: { schema: listOf('a list of names of 1 to 200 characters', isAssertionName) },
     logPatterns: {
-      schema: listSchema('a list of regular expressions like /PANIC:/, none of which matches an empty line', isLinePattern),
+      schema: listOf('a list of regular expressions like /PANIC:/, none of which matches an empty line', isLinePattern),
       ...yaml('patterns', "Regular expressions without slashes, like `['PANIC:']`. A line of its log that matches one is a violation."),
     },
     snapshotPattern: { schema: that('a regular expression like /applied snapshot/, which matches no empty line', isLinePattern) },
@@ -269,7 +269,7 @@ export const fieldGroups: Table = {
       default: () => undefined,
     },
     messageTypes: nameList,
-    describeFile: returning(z.optional(listSchema('a list of JSON objects, or undefined', (record) => isJson(record))), undefined),
+    describeFile: returning(z.optional(listOf('a list of JSON objects, or undefined', (record) => isJson(record))), undefined),
   },
   catalog: {
     workloads: {
@@ -317,7 +317,7 @@ export const fieldGroups: Table = {
     },
     variants: {
       schema: is.withUniqueNames(
-        listSchema('a list of { name, description?, source?, foundBy? }', (variant) => is.isName(Object(variant).name)),
+        listOf('a list of { name, description?, source?, foundBy? }', (variant) => is.isName(Object(variant).name)),
       ),
       default: [],
       complete: (variants: readonly { readonly name: string }[]) =>

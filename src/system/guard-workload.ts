@@ -4,7 +4,7 @@ import type { Model } from 'porcupine-wasm';
 import * as z from 'zod/mini';
 import { defined, type FaultlineError, type OperationKind, orUndefined, type SequentialModel, type Workload } from '../core/index.ts';
 import { Guard, Unexpected } from './module-failure.ts';
-import { aJsonValue, aString, enumSchema, expectThat, listSchema, type Schema, that, trueOrFalse } from './schemas.ts';
+import { aJsonValue, aString, expectThat, listOf, oneOf, type Schema, that, trueOrFalse } from './schemas.ts';
 import { frozen, isJson, isPlainObject, isText, isThenable, shown } from './values.ts';
 
 /** Mistakes of the workload's functions are reported to `failed`, and the run continues with default values to its end. */
@@ -18,14 +18,14 @@ export function guardWorkload(workload: Workload, from: string, failed: (error: 
     const hooks = {
       value: hook(`operations.${f}.value`, kind.value, null, aJsonValue),
       leaves: hook(`operations.${f}.leaves`, kind.leaves, null, aJsonValue),
-      keys: hook(`operations.${f}.keys`, kind.keys, [], listSchema('a list of strings', isText)),
+      keys: hook(`operations.${f}.keys`, kind.keys, [], listOf('a list of strings', isText)),
       renameKeys: hook(`operations.${f}.renameKeys`, kind.renameKeys, null, aJsonValue),
       onlyReads: hook(`operations.${f}.onlyReads`, kind.onlyReads, false, trueOrFalse),
       observed: hook(
         `operations.${f}.observed`,
         kind.observed,
         [],
-        listSchema('a list of JSON values', (value) => isJson(value)),
+        listOf('a list of JSON values', (value) => isJson(value)),
       ),
       again: hook(`operations.${f}.again`, kind.again, undefined, z.optional(aJsonValue)),
     };
@@ -36,7 +36,7 @@ export function guardWorkload(workload: Workload, from: string, failed: (error: 
     return names.includes(f) && isJson(value) && (operations[f]?.keyless === true ? key === undefined : isText(key));
   });
   const hooks = {
-    next: hook('next', workload.next, names[0] ?? '', enumSchema(names)),
+    next: hook('next', workload.next, names[0] ?? '', oneOf(names)),
     key: hook('key', workload.key, '', aString),
     remember: hook('remember', workload.remember, null, aJsonValue),
     finalReads: hook('finalReads', workload.finalReads, [], z.array(finalRead, 'a list of operations')),

@@ -70,11 +70,11 @@ export function checked<T>(schema: Schema, find: (value: T) => readonly (Contrad
   });
 }
 
-export function listSchema(expected: string, isItem: (item: unknown) => boolean): Schema {
+export function listOf(expected: string, isItem: (item: unknown) => boolean): Schema {
   return that(expected, (value) => Array.isArray(value) && value.every(isItem));
 }
 
-export function enumSchema(values: readonly string[]): Schema {
+export function oneOf(values: readonly string[]): Schema {
   return that(`one of ${values.join(', ')}`, (value) => values.includes(value as string));
 }
 
@@ -99,7 +99,7 @@ export const trueOrFalse: Schema = z.boolean('true or false');
 export const aString: Schema = z.string('a string');
 export const aFunction: Schema = that('a function', (value) => typeof value === 'function');
 export const aJsonValue: Schema = that('a JSON value', isJson);
-export const names: Schema = listSchema('a list of names', isText);
+export const names: Schema = listOf('a list of names', isText);
 export const aName: Schema = that('a name of at most 40 letters, digits, dots and dashes that begins with a letter', isName);
 export const aCount: Schema = that('a whole number of 1 or more', (value) => Number.isSafeInteger(value) && Number(value) > 0);
 const onlyTrue = z.literal(true, 'true, or no such field');
@@ -225,7 +225,7 @@ export const fault: Schema = checked<Partial<Record<keyof ServiceFault, unknown>
     { description: aString, begin: faultRequest },
     {
       end: faultRequest,
-      purpose: enumSchema(faultPurposes),
+      purpose: oneOf(faultPurposes),
       rebuildWith: that('settings like { joins: true }', (value) => isPlainObject(value) && isJson(value)),
       timeoutMs: aCount,
       ...each(onlyTrue, 'isolates', 'rebuilds', 'isInstant'),

@@ -32,7 +32,7 @@ export function launch(launch: Configured<NodeLaunch, GaleraConfig>): LaunchComm
     ...[`--wsrep-node-name=${node}`, `--wsrep-node-address=${host}`, `--wsrep-cluster-address=gcomm://${Object.values(hosts).join(',')}`],
     ...['--wsrep-sst-method=rsync', '--wsrep-sync-wait=1'],
   ];
-  const server = [mariadb.programOf(config), ...mariadb.argumentsOf({ ...launch, args: [...galeraArgs, ...args] })];
+  const server = [mariadb.findMariadbProgram(config), ...mariadb.mariadbArguments({ ...launch, args: [...galeraArgs, ...args] })];
   // Bash gets the text, because the node's user may be unable to read the package's files.
   const supervisor = readFileSync(new URL('./supervisor.bash', import.meta.url), 'utf8');
   return {

@@ -66,7 +66,7 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   const { system, nodes: wanted, binary, workload, attach } = flags;
   // Loading systems takes time.
   const [
-    { parsePositiveDuration, sameArguments, subjectOf, worldOf },
+    { parsePositiveDuration, sameArguments, subjectWithoutPlans, chooseCampaignWorld },
     { expandEntry, systemOf, trySimulation, trySystem },
     { chosenWorld },
   ] = await Promise.all([import('../options/subject.ts'), import('../../run/index.ts'), import('../options/attach.ts')]);
@@ -74,7 +74,7 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   const readyTimeoutMs = flags.readyTimeout === undefined ? undefined : parsePositiveDuration(flags.readyTimeout, '--ready-timeout');
   const subjectFlags = (nodes: number | undefined) => ({ bug: [], ...defined({ system, workload, nodes, binary, attach }) });
   const open = async (count: number | undefined) => {
-    const { entries, systems } = await subjectOf(suite, subjectFlags(count), chosen ?? 'local');
+    const { entries, systems } = await subjectWithoutPlans(suite, subjectFlags(count), chosen ?? 'local');
     const [first] = entries;
     if (first === undefined) throw new Error('the suite has no entry');
     return { entry: { ...first, phases: { ...first.phases, ...defined({ readyTimeoutMs }) } }, systems };
@@ -84,7 +84,7 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   const hasOpenNodes = (suite ?? attach ?? fixedNodesOf(resolved)) === undefined;
   const nodes = wanted ?? (hasOpenNodes ? Math.min(DEFAULT_NODES, maxNodesOf(resolved)) : undefined);
   const { entry, systems } = nodes === wanted ? usual : await open(nodes);
-  const world = worldOf({ entries: [entry], systems }, chosen);
+  const world = chooseCampaignWorld({ entries: [entry], systems }, chosen);
   await enterWorld(world);
   const logFolder = join(flags.results, 'doctor', 'logs');
   let hasFinding = false;

@@ -52,7 +52,7 @@ function tryStat(path: string): Stats | undefined {
 }
 
 /** The text of a file in pieces. Invalid bytes are refused, because replacing them could make two different values equal. */
-export function* readTextChunks(path: string, pieceBytes: number = chunkBytes): Generator<string> {
+export function* textOf(path: string, pieceBytes: number = chunkBytes): Generator<string> {
   let decoder: TextDecoder | undefined;
   let endsLinesWithCr: boolean | undefined;
   let isAllAscii = true;

@@ -6,21 +6,13 @@ import { type ColumnHistory, longFileBytes, readLongFile } from '../columns/inde
 import { type FormatName, formats, HistoryReader } from '../formats/index.ts';
 import { formatOf } from '../formats/reader.ts';
 import type { RecordedHistory, RecordOptions } from '../formats/records.ts';
-import {
-  FileError,
-  historyInStore,
-  mustHaveMemory,
-  readByteChunks,
-  readTextChunks,
-  regularFileBytes,
-  wholeFileLimitBytes,
-} from './bytes.ts';
+import { FileError, historyInStore, mustHaveMemory, readByteChunks, regularFileBytes, textOf, wholeFileLimitBytes } from './bytes.ts';
 import { findHeader, readCsv } from './csv.ts';
 import { openLongEdn, readEdnColumns } from './long-edn.ts';
 
 export { freeMemoryBytes, mustFitMemory, OutOfMemory, withMemoryLimit } from './memory-limit.ts';
 export { type StreamedHistory, streamEvents, streamPlainLines } from './plain-lines.ts';
-export { FileError, historyInStore, readTextChunks };
+export { FileError, historyInStore, textOf };
 
 export type FileFormat = FormatName | 'csv';
 export const fileFormats: readonly FileFormat[] = [...formats, 'csv'];
@@ -39,7 +31,7 @@ export function readHistoryFile(path: string, { format, ...options }: FileOption
   let isTable = format === undefined ? undefined : format === 'csv';
   let table = '';
   let pieces = 0;
-  for (const text of readTextChunks(historyInStore(path) ?? path)) {
+  for (const text of textOf(historyInStore(path) ?? path)) {
     isTable ??= formatOf(text) === undefined && findHeader(text, options.fields) !== undefined;
     pieces += 1;
     if (pieces > 2) mustHaveMemory();

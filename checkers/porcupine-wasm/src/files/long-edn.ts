@@ -9,7 +9,7 @@ import { parseEdnRecord } from '../formats/jepsen-log.ts';
 import { formatOf } from '../formats/reader.ts';
 import type { RecordOptions } from '../formats/records.ts';
 import type { ParsedEvent } from '../history.ts';
-import { mustHaveMemory, readTextChunks, regularFileBytes } from './bytes.ts';
+import { mustHaveMemory, regularFileBytes, textOf } from './bytes.ts';
 
 /** The file needs the reader that knows every form, and that reports errors. */
 export class NotPlain extends Error {}
@@ -26,7 +26,7 @@ const piecesAtOnce = 256;
 export function openLongEdn(path: string, options: RecordOptions & { readonly format?: string }, leastBytes: number): LongEdn | undefined {
   if (path === '-' || Object.keys(options.fields ?? {}).length > 0 || options.order === 'time' || regularFileBytes(path) < leastBytes)
     return undefined;
-  const [start = ''] = readTextChunks(path);
+  const [start = ''] = textOf(path);
   const format = options.format ?? formatOf(start);
   if (format !== 'jepsen-edn' && format !== 'porcupine-kv') return undefined;
   return new LongEdn(path, format === 'jepsen-edn' ? 'jepsen' : 'porcupine', start);
@@ -66,7 +66,7 @@ export class LongEdn {
       take(buffer, translator.length, unit.line, translator.setPlace);
     };
     let deferred = '';
-    for (const text of readTextChunks(this.path, pieceBytes)) {
+    for (const text of textOf(this.path, pieceBytes)) {
       pieces += 1;
       if (pieces % piecesAtOnce === 0) mustHaveMemory();
       deferred += text;

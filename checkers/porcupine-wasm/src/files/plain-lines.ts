@@ -4,7 +4,7 @@ import { mustFit, ParseError, tornEnd, tornLine } from '../formats/event.ts';
 import { parseExactJson } from '../formats/json.ts';
 import type { RecordOptions } from '../formats/records.ts';
 import type { ParsedEvent } from '../history.ts';
-import { mustHaveMemory, readByteChunks, readTextChunks, regularFileBytes } from './bytes.ts';
+import { mustHaveMemory, readByteChunks, regularFileBytes, textOf } from './bytes.ts';
 import { LineParser } from './line-parser.ts';
 import { type LongEdn, NotPlain, openLongEdn } from './long-edn.ts';
 import { PlainEvents } from './plain-events.ts';
@@ -121,7 +121,7 @@ function* wholeLines(path: string, nextLine: () => number): Generator<{ readonly
 function* utf8Of(path: string): Generator<Uint8Array> {
   const [start] = readByteChunks(path);
   if (start?.[0] === 0x7b && start[1] === 0x22 && start.includes(newline)) yield* readByteChunks(path);
-  else for (const text of readTextChunks(path)) yield Buffer.from(text);
+  else for (const text of textOf(path)) yield Buffer.from(text);
 }
 
 const decoder = new TextDecoder('utf-8', { fatal: true });

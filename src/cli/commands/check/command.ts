@@ -151,10 +151,10 @@ async function checkFolders(
   );
   const suite = [...new Set(verdicts.map(({ plan }) => plan))].join(', ');
   // The check of a history file does not wait for this module.
-  const { overviewOf } = await import('../../../campaign/index.ts');
+  const { ungatedOverview } = await import('../../../campaign/index.ts');
   const summary = summarizeAll(verdicts.map(withoutMissingReport));
   const document: CampaignDocument = {
-    summary: { ...summary, ...overviewOf(summary.runs, summary.outcome) },
+    summary: { ...summary, ...ungatedOverview(summary.runs, summary.outcome) },
     suite,
     startedAt: new Date(),
     reasons: [],
