@@ -16,7 +16,9 @@ const trackedFiles = (...patterns: string[]): string[] => git('ls-files', '--', 
 const read = (path: string): string => readFileSync(path, 'utf8');
 
 const pages = trackedFiles('docs/*.md').map(read);
-const manual = wordsIn([...pages, ...trackedFiles('README.md', 'bench/README.md', 'findings/README.md', 'nodes/*README.md').map(read)].join('\n'));
+const manual = wordsIn(
+  [...pages, ...trackedFiles('README.md', 'bench/README.md', 'findings/README.md', 'nodes/*README.md').map(read)].join('\n'),
+);
 const productWords = wordsOfProduct();
 
 let termCount = 0;

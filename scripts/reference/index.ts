@@ -1,7 +1,7 @@
 /** The pages of docs/reference, which are generated from the code. `npm run docs` writes them, and a test compares them. */
 
-import { boundsPage } from './bounds.ts';
 import { attachFilePage } from './attach-file.ts';
+import { boundsPage } from './bounds.ts';
 import { bugsPage } from './bugs.ts';
 import { checkersPage } from './checkers.ts';
 import { commandsPage } from './commands.ts';
