@@ -57,22 +57,12 @@ function shorten(text: string): string {
 }
 
 function eventSchemas(): Record<EventKind, z.ZodType> {
-  const count = z.int('a whole number from 0').min(0, 'a whole number from 0');
-  const index = z.int('a whole number from 1').min(1, 'a whole number from 1');
-  const text = z.string('a string');
-  const flag = z.boolean('true or false');
-  const list = <Item extends z.ZodType>(item: Item) => z.array(item, 'a list');
-  const object = <Shape extends z.ZodRawShape>(shape: Shape) => z.object(shape, 'an object');
-  const group = z.union([text, count], 'a string or a whole number').nullish();
-  const event = <Shape extends z.ZodRawShape>(description: string, shape: Shape) => object({ ...shape, group }).describe(description);
-  const term = count;
+  const { count, index, text, flag, list, object, event, term } = schemaParts();
   const role = z.enum(['follower', 'pre-candidate', 'candidate', 'leader'], 'follower, pre-candidate, candidate or leader');
   const columns = { terms: list(count), hashes: list(text) };
   const isEven = ({ terms, hashes }: { terms: unknown[]; hashes: unknown[] }): boolean => terms.length === hashes.length;
   const uneven = { path: ['hashes'], error: 'as many as "terms"' };
   const snapshot = { term, index, entryTerm: count, hash: text, stateHash: text };
-  const candidate = z.union([text, z.number(), z.null()], 'a string, a number or null').optional();
-  const entries = list(object({ index, term, digest: text }));
   const record = z.discriminatedUnion(
     'kind',
     [
@@ -97,28 +87,7 @@ function eventSchemas(): Record<EventKind, z.ZodType> {
   });
 
   return {
-    'store-open': event('First event of each start: what the stores hold. A field that is left out is not known.', {
-      term,
-      votedFor: candidate,
-      entries: entries.refine((all) => steps(all).every((step) => step > 0), 'ascending indexes').nullish(),
-      snapshot: object({ index: count, term }).nullish(),
-    }),
-    'store-term': event('After a term, or a vote in it, is durable.', { term, votedFor: candidate }),
-    'store-entries': event('After entries are durable. A different entry at a stored index replaces the log from there on.', {
-      entries: entries.refine((all) => steps(all).every((step) => step === 1), 'consecutive indexes').nullable(),
-    }),
-    'store-delete': event('Before a prefix or a suffix of the log is deleted. toIndex is inclusive.', {
-      fromIndex: count,
-      toIndex: z.number('a number from 0').min(0, 'a number from 0').nullish(),
-    }),
-    'store-snapshot': event("Before a snapshot is saved, the node's own or a leader's: its last entry.", { index: count, term }),
-    'state-apply': event('After an entry, or a batch that ends in it, is applied.', {
-      index,
-      term: term.nullish(),
-      digest: text.nullish(),
-      stateHash: text.nullish(),
-    }),
-    'state-restore': event('The state machine is replaced by a snapshot.', { index: count.nullish(), stateHash: text.nullish() }),
+    ...storageEventSchemas(),
     boot: event('The state recovered from disk. terms and hashes list the log after the snapshot.', {
       term,
       votedFor: text.nullable(),
@@ -200,6 +169,49 @@ function eventSchemas(): Record<EventKind, z.ZodType> {
       })
       .meta({ description: 'Before a message is sent.', allOf: byMessage }),
   };
+}
+
+function storageEventSchemas() {
+  const { count, index, text, list, object, event, term } = schemaParts();
+  const candidate = z.union([text, z.number(), z.null()], 'a string, a number or null').optional();
+  const entries = list(object({ index, term, digest: text }));
+  return {
+    'store-open': event('First event of each start: what the stores hold. A field that is left out is not known.', {
+      term,
+      votedFor: candidate,
+      entries: entries.refine((all) => steps(all).every((step) => step > 0), 'ascending indexes').nullish(),
+      snapshot: object({ index: count, term }).nullish(),
+    }),
+    'store-term': event('After a term, or a vote in it, is durable.', { term, votedFor: candidate }),
+    'store-entries': event('After entries are durable. A different entry at a stored index replaces the log from there on.', {
+      entries: entries.refine((all) => steps(all).every((step) => step === 1), 'consecutive indexes').nullable(),
+    }),
+    'store-delete': event('Before a prefix or a suffix of the log is deleted. toIndex is inclusive.', {
+      fromIndex: count,
+      toIndex: z.number('a number from 0').min(0, 'a number from 0').nullish(),
+    }),
+    'store-snapshot': event("Before a snapshot is saved, the node's own or a leader's: its last entry.", { index: count, term }),
+    'state-apply': event('After an entry, or a batch that ends in it, is applied.', {
+      index,
+      term: term.nullish(),
+      digest: text.nullish(),
+      stateHash: text.nullish(),
+    }),
+    'state-restore': event('The state machine is replaced by a snapshot.', { index: count.nullish(), stateHash: text.nullish() }),
+  };
+}
+
+function schemaParts() {
+  const count = z.int('a whole number from 0').min(0, 'a whole number from 0');
+  const index = z.int('a whole number from 1').min(1, 'a whole number from 1');
+  const text = z.string('a string');
+  const flag = z.boolean('true or false');
+  const list = <Item extends z.ZodType>(item: Item) => z.array(item, 'a list');
+  const object = <Shape extends z.ZodRawShape>(shape: Shape) => z.object(shape, 'an object');
+  const group = z.union([text, count], 'a string or a whole number').nullish();
+  const event = <Shape extends z.ZodRawShape>(description: string, shape: Shape) => object({ ...shape, group }).describe(description);
+  const term = count;
+  return { count, index, text, flag, list, object, event, term };
 }
 
 function steps(entries: readonly { index: number }[]): number[] {

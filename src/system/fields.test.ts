@@ -13,7 +13,9 @@ const least = {
 };
 
 it('documents every field, and nothing else', () => {
-  const rows = [...(referencePages['module.md']?.() ?? '').matchAll(/^\| `(\w+)[^|]*\| (.{20,}) \|$/gm)];
+  // The later sections describe other types.
+  const [ofFields = ''] = (referencePages['module.md']?.() ?? '').split('## Error codes');
+  const rows = [...ofFields.matchAll(/^\| `(\w+)[^|]*\| (.{20,}) \|$/gm)];
   expect(rows.map(([, name]) => name).sort()).toEqual([...fields.keys()].sort());
 });
 

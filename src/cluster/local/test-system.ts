@@ -47,7 +47,8 @@ export async function prepareTestGround(): Promise<TestGround> {
   };
 }
 
-function toySystem(nodeProgram: string): System {
+/** @public A script in a string imports it. */
+export function toySystem(nodeProgram: string): System {
   return {
     name: 'toy',
     description: 'answers and obeys',
