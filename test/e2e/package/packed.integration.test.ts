@@ -41,7 +41,7 @@ describe('the packed file', () => {
     );
     // No other files, and no tests or sources in dist.
     const shipped =
-      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|nodes\/sharded-raft|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|application|crash|findings|own-system|own-raft|lessons|maelstrom)|\.devcontainer|findings|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
+      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|nodes|nodes\/sharded-raft|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|application|crash|findings|own-system|own-raft|lessons|maelstrom)|\.devcontainer|findings|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
     expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     expect(paths.filter((path) => /\.map$|\.test\.|\/test-|(?<!\.d)\.ts$/.test(path))).toEqual([]);
   });
