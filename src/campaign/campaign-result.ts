@@ -13,7 +13,7 @@ import {
   type RunVerdict,
 } from '../core/index.ts';
 import { plural, RunList, type RunsBeyond } from '../report/index.ts';
-import { type CheckedRun, checkCampaign, describeOpenGoals, Gate } from './gate/index.ts';
+import { type CheckedRun, checkCampaign, Gate } from './gate/index.ts';
 import type { SeedResult } from './sim/seed-runner.ts';
 import { CampaignTally, type TallyRules } from './tally.ts';
 
@@ -104,7 +104,7 @@ export class CountedRuns {
       counted: this,
       left,
       ...defined({ leftBecause }),
-      reasons: [...reasons, ...describeOpenGoals(checked)],
+      reasons: [...reasons, ...gate.describeOpenGoals()],
     };
   }
 }

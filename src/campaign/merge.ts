@@ -24,7 +24,7 @@ import { describeLimit, groupBy, plural, quote, RunList, type RunsBeyond } from 
 import { summarize, withCurrentNextSteps } from '../run/index.ts';
 import { runFiles, type StoredCampaign } from '../store/index.ts';
 import { type ChosenCampaigns, formatIndexRanges, nameShards, runKey } from './choose-campaigns.ts';
-import { checkCampaign, describeOpenGoals, Gate, type GatedOutcome } from './gate/index.ts';
+import { checkCampaign, Gate, type GatedOutcome } from './gate/index.ts';
 import { CampaignTally, rulesOfSim } from './tally.ts';
 
 export interface MergedCampaign {
@@ -84,7 +84,7 @@ export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampa
     suite: [...new Set(campaigns.map(({ record }) => record.suite))].join(', '),
     startedAt: new Date(campaigns.reduce((first, { record }) => (record.startedAt < first ? record.startedAt : first), '9999')),
     summary: { ...result, runs: runs.runs, ...mergeParts(campaigns), ...defined({ error }) },
-    reasons: [...reasons, ...ofSeeds.reasons, ...describeOpenGoals(result)],
+    reasons: [...reasons, ...ofSeeds.reasons, ...gate.describeOpenGoals()],
     entries,
     beyond: runs.beyond,
     rerun: commandsFor(open),

@@ -16,6 +16,8 @@ export interface RunSummary {
   readonly dir?: string;
   readonly seed: number;
   readonly outcome: Outcome;
+  /** If the outcome is `broken`, how the harness failed; otherwise why the run ended early. */
+  readonly reason?: string;
   readonly digest?: string;
   /** What the tested program says about its version, if the system knows how to ask. */
   readonly systemVersion?: string;
@@ -104,8 +106,6 @@ export interface RunVerdict extends RunSummary {
   readonly wallMs?: number;
   /** Each checker's whole result, by name. */
   readonly results: Readonly<Record<string, CheckerResult>>;
-  /** If the outcome is `broken`, how the harness failed; otherwise why the run ended early. */
-  readonly reason?: string;
   /** The stable code of the harness's failure. */
   readonly code?: string;
   /** Absent unless a run on real processes was starved. */
@@ -248,4 +248,9 @@ export interface CampaignRecord {
 export function isSkipped({ outcome, onlyScenario, scenarios = [] }: Pick<RunSummary, 'outcome' | 'onlyScenario' | 'scenarios'>): boolean {
   if (outcome !== 'pass' || onlyScenario === undefined) return false;
   return !scenarios.some(({ state, didNotRecover }) => state === 'tested' || didNotRecover === true);
+}
+
+/** Whether a limit or an interrupt ended the run before it had found a violation. */
+export function isCutShort({ outcome, reason }: Pick<RunSummary, 'outcome' | 'reason'>): boolean {
+  return outcome === 'inconclusive' && reason !== undefined;
 }

@@ -13,6 +13,7 @@ import {
   describeScenarioRun,
   describeSometimes,
   downtimeOfRun,
+  dueFaults,
   explainRun,
   failedNodeLines,
   formatCount,
@@ -123,12 +124,13 @@ function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => st
   const rows = runs.slice(0, RUNS_MAX).map((run) => {
     const state = stateOfRun(run);
     const { ops, durationMs } = run;
+    const faults = dueFaults(run);
     return row([
       signs[state],
       `${nameRun(run)}${repeatOf(run)}`,
       state === 'expected' ? 'violation, expected' : state,
       describeOps(ops),
-      run.faults.length === 0 ? 'none' : describeFaultStates(countFaultStates(run.faults)),
+      faults.length === 0 ? 'none' : describeFaultStates(countFaultStates(faults)),
       durationMs === undefined ? '' : formatDuration(durationMs),
       downtimeCell(run, describeDowntime),
     ]);

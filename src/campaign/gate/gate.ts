@@ -9,6 +9,7 @@ import {
   type GatedEntry,
   type GateResult,
   type Goal,
+  isCutShort,
   isOverAllRuns,
   isSkipped,
   type Outcome,
@@ -193,6 +194,11 @@ export class Gate {
     return openGoals(this.#goals.list());
   }
 
+  /** A sentence for each of them. Empty unless there are several runs: a single one has its own. */
+  describeOpenGoals(): string[] {
+    return this.#runCount < 2 ? [] : this.#goals.describeOpen();
+  }
+
   #noViolation(): GateResult {
     const more = this.#violationCount - this.#violations.length;
     const named = [...this.#violations, ...(more > 0 ? [`${more} more`] : [])].join(', ');
@@ -232,11 +238,6 @@ function decideCampaign(gate: Gate, ofRuns: Iterable<Outcome>): GatedOutcome {
     gate: results,
     ...reached,
   };
-}
-
-/** A sentence for each required goal that none of several runs has met. */
-export function describeOpenGoals({ goals }: Pick<CampaignSummary, 'goals'>): string[] {
-  return openGoals(goals).map(({ what }) => `no run has shown that ${what}`);
 }
 
 function withExitCode(result: ReturnType<typeof withGate>): GatedOutcome {
@@ -337,6 +338,9 @@ class ExpectedViolation {
   readonly #checkers: readonly string[] | undefined;
   #runCount = 0;
   #brokenCount = 0;
+  /** Why the first inconclusive run ended early, and how many did. */
+  #cutShortBy: string | undefined;
+  #cutShortCount = 0;
   #foundCount = 0;
   #first: string | undefined;
   /** The checkers that failed in the first run which had only a crash and its consequences. */
@@ -379,6 +383,10 @@ class ExpectedViolation {
   add(run: RunSummary): void {
     this.#runCount += 1;
     if (run.outcome === 'broken') this.#brokenCount += 1;
+    if (isCutShort(run)) {
+      this.#cutShortBy ??= run.reason;
+      this.#cutShortCount += 1;
+    }
     if (run.outcome !== 'violation') return;
     if (!this.#isExpected(run)) {
       const failed = invalidBy(run.checkers);
@@ -405,6 +413,8 @@ class ExpectedViolation {
     // A broken run could not find anything: perhaps its service did not start.
     const carriedOut = this.#runCount - this.#brokenCount;
     if (carriedOut < here) return { ...result, state: 'unmeasured', note: `${carriedOut} of its ${here} runs were carried out` };
+    if (this.#cutShortCount > 0)
+      return { ...result, state: 'unmeasured', note: `${this.#cutShortCount} of its ${here} runs ended early: ${this.#cutShortBy}` };
     if (isPartOf(this.#entry)) return { ...result, state: 'deferred', note: whyPartial(this.#entry) };
     return { ...result, state: 'failed', note: this.#advice() };
   }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Goal, RunSummary } from '../../core/index.ts';
 import { type Probed, writeGoals } from '../../run/phases/recovery.ts';
-import { checkCampaign, describeOpenGoals, Gate } from './gate.ts';
+import { checkCampaign, Gate } from './gate.ts';
 import { GoalTally } from './goal-tally.ts';
 
 const kill = (place: string, evidence?: string): Goal => ({
@@ -31,7 +31,7 @@ function campaign(...runs: (readonly [plan: string, ...goals: Goal[]])[]) {
     };
     return gate.add(run).outcome;
   });
-  return checkCampaign(gate, outcomes);
+  return { ...checkCampaign(gate, outcomes), reasons: gate.describeOpenGoals() };
 }
 
 describe('the goals of a campaign', () => {
@@ -44,12 +44,15 @@ describe('the goals of a campaign', () => {
   it('stay open if no run meets them', () => {
     const result = campaign(['a', kill('api', 'f1'), kill('db')], ['a', kill('db')]);
     expect(result.outcome).toBe('inconclusive');
-    expect(describeOpenGoals(result)).toEqual(['no run has shown that db is killed under load']);
+    expect(result.reasons).toEqual(['no run has shown that db is killed under load']);
     expect(campaign(['a', kill('db')]).outcome).toBe('inconclusive');
   });
 
   it('are not met by the runs of another entry', () => {
-    expect(campaign(['a', kill('db')], ['b', kill('db', 'f1')]).outcome).toBe('inconclusive');
+    expect(campaign(['a', kill('db')], ['b', kill('db', 'f1')])).toMatchObject({
+      outcome: 'inconclusive',
+      reasons: ['no run of a has shown that db is killed under load'],
+    });
   });
 
   it('do not make up for a store that took no write after the faults of one run', () => {

@@ -2,13 +2,15 @@
  * In a campaign, the goals of services and links count over the runs of an entry: what one run has not affected, another may have. The
  * goals that concern a run as a whole do not, since such a run proves nothing.
  */
-import { type Goal, isMet, openGoals, type RunSummary } from '../../core/index.ts';
+import { type Goal, isCutShort, isMet, openGoals, type RunSummary } from '../../core/index.ts';
 
 export class GoalTally {
   readonly #goals = new Map<string, { readonly entry: string; readonly goal: Goal }>();
 
-  add({ plan: entry = '', seed, goals = [] }: RunSummary): void {
-    for (const goal of goals) {
+  add(run: RunSummary): void {
+    const { plan: entry = '', seed, goals = [] } = run;
+    // The rest of the run might have met its other goals, and it is inconclusive in any case.
+    for (const goal of isCutShort(run) ? goals.filter(isMet) : goals) {
       if (goal.place === undefined && goal.scenario === undefined && goal.isShared !== true) continue;
       const key = `${entry} ${goal.id ?? goal.what}`;
       const known = this.#goals.get(key)?.goal;
@@ -19,15 +21,27 @@ export class GoalTally {
 
   /** With several entries, each place begins with the name of its entry, unless that is the name of the goal's scenario. */
   list(): Goal[] {
+    return this.#listed().map(({ entry, goal }) =>
+      entry === undefined ? goal : { ...goal, place: goal.place === undefined ? entry : `${entry}: ${goal.place}` },
+    );
+  }
+
+  /** A sentence for each required goal that no run of its entry has met. */
+  describeOpen(): string[] {
+    return this.#listed().flatMap(({ entry, goal }) =>
+      openGoals([goal]).map(({ what }) => `no run${entry === undefined ? '' : ` of ${entry}`} has shown that ${what}`),
+    );
+  }
+
+  /** `entry` is absent if the goal is clear without it. */
+  #listed(): { readonly entry?: string; readonly goal: Goal }[] {
     const known = [...this.#goals.values()];
     // The goal of a scenario has no place if a run could not begin it. Another run may have.
     const placed = known.filter(({ goal }) => goal.place !== undefined && goal.scenario !== undefined);
     const begun = new Set(placed.map(({ entry, goal }) => `${entry} ${goal.scenario}`));
     const all = known.filter(({ entry, goal }) => goal.place !== undefined || !begun.has(`${entry} ${goal.scenario}`));
     const isOneEntry = all.every(({ entry }) => entry === all[0]?.entry);
-    return all.map(({ entry, goal }) =>
-      isOneEntry || entry === goal.scenario ? goal : { ...goal, place: goal.place === undefined ? entry : `${entry}: ${goal.place}` },
-    );
+    return all.map(({ entry, goal }) => (isOneEntry || entry === goal.scenario ? { goal } : { entry, goal }));
   }
 }
 

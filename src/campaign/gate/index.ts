@@ -7,7 +7,6 @@ export {
   baselineFileOf,
   type CheckedRun,
   checkCampaign,
-  describeOpenGoals,
   Gate,
   type GatedOutcome,
   gatedEntries,

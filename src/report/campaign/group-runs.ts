@@ -59,6 +59,7 @@ export function resultKey(run: RunSummary): string {
         nameOfLead(run),
       ]);
     case 'inconclusive':
+      if (run.reason !== undefined) return JSON.stringify([state, withoutNumbers(run.reason)]);
       return JSON.stringify([state, run.vacuous === true, undecidedCheckers(run)]);
     default:
       return JSON.stringify([state, withoutNumbers(explainRun(run))]);
@@ -82,7 +83,7 @@ function titleOfGroup(run: RunSummary): string {
       return shortenToTitle(oneLine(headline ?? explainRun(run)));
     case 'inconclusive':
       if (vacuous === true) return 'Too little happened to prove anything';
-      return undecidedCheckers(run).length === 0
+      return run.reason !== undefined || undecidedCheckers(run).length === 0
         ? shortenToTitle(explainBriefly(run))
         : shortenToTitle(`Could not be checked by ${undecidedCheckers(run).join(', ')}`);
     default:

@@ -1,7 +1,7 @@
 /** The faults of a run by the scenario that injected them. */
 import { addTo, type FaultReport, type ScenarioResult } from '../../core/index.ts';
 import { type FaultInterval, overlapsAny, type Span, spansNear, spansNearFindings } from '../data/index.ts';
-import { countFaultStates, formatCount, groupBy, readable } from '../words/index.ts';
+import { countFaultStates, dueFaults, formatCount, groupBy, readable } from '../words/index.ts';
 import type { Run } from './run.ts';
 
 /** The page of a run with more faults summarizes them by scenario. Each list of `notableFaults` has at most this many. */
@@ -51,9 +51,9 @@ export interface FaultSummary {
 
 /** In the order of their first faults. The counts come from the verdict, which also has the faults that the page leaves out. */
 export function summarizeFaults(run: Run): FaultSummary[] {
-  const { faults, scenarios = [] } = run.data.verdict;
+  const { scenarios = [] } = run.data.verdict;
   const originOf = originFinder(run);
-  return [...groupBy(faults, ({ id }) => originOf(id))].map(([title, reports]) => ({
+  return [...groupBy(dueFaults(run.data.verdict), ({ id }) => originOf(id))].map(([title, reports]) => ({
     title: readable(title),
     results: scenarios.filter(({ scenario }) => scenario === title),
     findingCount: run.findings.filter(({ finding }) => finding.scenarios?.some(({ name }) => name === title)).length,
@@ -79,7 +79,8 @@ export function notableFaults(run: Run): Readonly<Record<'nearFirst' | 'nearOthe
   const nearFirst = faultsNear(run, spansNear(first), causesOfFirst);
   const listed = new Set(nearFirst);
   const nearOthers = faultsNear(run, spansNearFindings(verdict), causes).filter((fault) => !listed.has(fault));
-  const failed = faults.filter(({ state }) => state === 'missing');
+  const due = new Set(dueFaults(verdict).map(({ id }) => id));
+  const failed = faults.filter(({ id, state }) => state === 'missing' && due.has(id));
   return { nearFirst: select(nearFirst, causesOfFirst), nearOthers: select(nearOthers, causes), failed: select(failed, causes) };
 }
 

@@ -26,6 +26,7 @@ import {
   describeStarvation,
   describeUnchecked,
   downtimeOfRun,
+  dueFaults,
   explainOutcome,
   levelLines,
   nameRun,
@@ -190,11 +191,10 @@ function checkerLine(name: string, result: CheckerResult, why: string | undefine
   return `  ${paint(signs[result.verdict])} ${name}  ${paint(word)}${reason}`;
 }
 
-function describeFaults({ outcome, faults, reason }: RunVerdict, verbose: boolean): string {
+function describeFaults(verdict: RunVerdict, verbose: boolean): string {
+  const { outcome, faults, reason } = verdict;
   // A run that breaks in its set-up reports no faults, whatever its plan has.
   if (outcome === 'broken' && faults.length === 0) return 'none injected';
-  if (outcome === 'broken' || reason === undefined) return describeFaultStates(countFaultStates(faults), verbose);
-  // The run ended early, so a fault that never began has not failed.
-  const begun = faults.filter(({ state, beganAtMs }) => state !== 'missing' || beganAtMs !== undefined);
-  return begun.length === 0 ? 'none before the run ended' : describeFaultStates(countFaultStates(begun), verbose);
+  const due = dueFaults(verdict);
+  return due.length === 0 && reason !== undefined ? 'none before the run ended' : describeFaultStates(countFaultStates(due), verbose);
 }

@@ -1,11 +1,17 @@
 /** The one count of faults that every output shows. */
-import { type FaultReport, formatCount, type Goal, plural } from '../../core/index.ts';
+import { type FaultReport, formatCount, type Goal, plural, type RunSummary } from '../../core/index.ts';
 
 export interface FaultStates {
   readonly active: number;
   readonly idle: number;
   readonly merged: number;
   readonly missing: number;
+}
+
+/** The faults that are counted. If the run ended early, a fault that never began has not failed. */
+export function dueFaults({ outcome, reason, faults }: Pick<RunSummary, 'outcome' | 'reason' | 'faults'>): readonly FaultReport[] {
+  if (outcome === 'broken' || reason === undefined) return faults;
+  return faults.filter(({ state, beganAtMs }) => state !== 'missing' || beganAtMs !== undefined);
 }
 
 /** Those of the majority phase count like any other. */

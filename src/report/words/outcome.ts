@@ -144,6 +144,8 @@ function explainInconclusive(verdict: RunVerdict): OutcomeText {
   }
   const reasons = Object.entries(verdict.results)
     .filter(([, result]) => whyUndecided(result) !== undefined)
+    // A run that ended early lacks goals only because of that.
+    .filter(([name]) => name !== 'vacuity' || verdict.reason === undefined)
     .map(([name, result]) => `${name === 'vacuity' ? '' : `${name}: `}${whyUndecided(result)}`);
   if (verdict.reason !== undefined) reasons.unshift(verdict.reason);
   return {

@@ -85,6 +85,26 @@ describe('a limit', () => {
     expect(verdict.reason).toMatch(/^a limit ended the load after .*; Faultline used .* limits\.memoryMiB allows 1 MiB$/);
   });
 
+  it('that ends a control leaves open whether its bug is found', async () => {
+    const { code, stdout } = await run('control', 'timeLimit: 10m, expect: violation, limits: { memoryMiB: 1 }');
+    expect(code).toBe(2);
+    expect(stdout.replace(/\s+/g, ' ')).toContain('1 of its 1 runs ended early: a limit ended the load');
+    expect((await run('control', 'timeLimit: 2s, expect: violation')).code).toBe(1);
+  });
+
+  it('is the reason that a suite gives, instead of the faults and goals that were left', async () => {
+    const entries = ['memoryMiB', 'diskMiB'].map(
+      (key) => `{ name: ${key}, seeds: 1..2, timeLimit: 1m, limits: { ${key}: 1 }, ${partitions} }`,
+    );
+    const suite = writeSuite(folder.path, 'reasons', entries);
+    const { code, stdout } = await cli('run', suite, '--world', 'simulated', '--explore', 'random', '--reporter', 'text,markdown=cut.md');
+    expect(code).toBe(2);
+    const text = stdout.replace(/\s+/g, ' ');
+    for (const key of ['memoryMiB', 'diskMiB']) expect(text).toContain(`limits.${key} allows 1 MiB`);
+    expect(text).not.toMatch(/vacuity|never became active|has shown/);
+    expect(readFileSync(join(folder.path, 'cut.md'), 'utf8')).not.toMatch(/\d failed \|/);
+  });
+
   it('does not hide a violation', async () => {
     const { code, verdict } = await run('both', `timeLimit: 10m, limits: { diskMiB: 10 }, ${staleRead}`);
     expect([code, verdict.loadEnd?.reason]).toEqual([1, expect.stringContaining('limits.diskMiB')]);

@@ -22,7 +22,7 @@ export function runCommand(): Command {
     jobsOption('number of runs on real processes at one time, by default 1').conflicts('keepRunning'),
     budgetOption().conflicts(['lastFailed', 'repeat', 'keepRunning']),
     new Option('--keep-running', 'keep the nodes running after the run, until Ctrl-C'),
-    new Option('--stop-on-violation', 'end a run at its first violation'),
+    new Option('--stop-on-violation', 'end a run at its first violation, and begin no further run'),
     new Option('--last-failed', 'run again only what did not pass last time, or never ran'),
     new Option('--repeat <n>', 'run each seed n times').argParser(wholeNumber(1, maxRepeat)),
     new Option('--update-baseline', 'measure the performance baseline of the suite (gate.baseline); best with --repeat 5').conflicts(

@@ -1,9 +1,10 @@
-import { drawnFaultsMax, type FaultReport, isJsonObject, type Json, type JsonObject } from '../../../../core/index.ts';
+import { drawnFaultsMax, isJsonObject, type Json, type JsonObject, type RunSummary } from '../../../../core/index.ts';
 import { ROLE_CHANGES_MAX } from '../../../data/index.ts';
 import type { Run } from '../../../story/run.ts';
 import {
   countFaultStates,
   describeEffectiveFaults,
+  dueFaults,
   evaluatedRules,
   formatCount,
   formatSeconds,
@@ -47,8 +48,9 @@ function optionalFigure(value: Json | undefined): number | undefined {
 }
 
 /** The same count as in the headline and the terminal. */
-export function describeFaultCount(faults: readonly FaultReport[]): string {
-  if (faults.length === 0) return 'no faults planned';
+export function describeFaultCount(run: RunSummary): string {
+  if (run.faults.length === 0) return 'no faults planned';
+  const faults = dueFaults(run);
   const { missing } = countFaultStates(faults);
   return `${describeEffectiveFaults(faults)}${missing === 0 ? '' : `, ${formatCount(missing)} failed`}`;
 }

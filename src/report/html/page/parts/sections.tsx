@@ -166,7 +166,7 @@ function coverage(run: Run): string[] {
   const rules = ruleFigures(run);
   return [
     describeOps(verdict.ops),
-    describeFaultCount(verdict.faults),
+    describeFaultCount(verdict),
     elections === 0 ? '' : plural(elections, 'election'),
     affected === 0 ? '' : `${plural(affected, 'message')} cut, delayed, doubled or held`,
     rules.count === 0 || run.data.plan.workload.invariants !== undefined
