@@ -110,7 +110,7 @@ describe('a plan that is moved to another world', () => {
       { id: 'c', kind: 'kill', target: 'n2', when: { atMs: 2, after: 'b' } },
       { id: 'd', kind: 'kill', target: 'n3', when: { atMs: 2 } },
     ];
-    const { plan: moved, left } = movePlan({ ...plan, faults }, 'local');
+    const { plan: moved, left, reasons } = movePlan({ ...plan, faults }, 'local');
     expect(moved).toMatchObject({ world: 'local', seed: plan.seed, faults: [faults[3]], core: plan.core });
     expect(Object.keys(moved)).not.toEqual(expect.arrayContaining(['simulation']));
     expect(left).toEqual([
@@ -118,6 +118,7 @@ describe('a plan that is moved to another world', () => {
       { id: 'b', kind: 'kill' },
       { id: 'c', kind: 'kill' },
     ]);
+    expect(reasons).toEqual([expect.stringContaining('simulat')]);
     expect(() => resolvePlan(moved)).not.toThrow();
   });
 

@@ -225,6 +225,8 @@ export interface MovedPlan {
   readonly plan: Plan;
   /** The faults that could not be moved. */
   readonly left: readonly LeftBehind[];
+  /** What they would need, each reason once. */
+  readonly reasons: readonly string[];
 }
 
 /** A fault that is not possible in the other world. */
@@ -235,13 +237,14 @@ export interface LeftBehind {
 
 /** The same plan for another world, without the faults that are not possible there. */
 export function movePlan(plan: Plan, world: WorldName, systems: Systems = builtInSystems): MovedPlan {
-  if (plan.world === world) return { plan, left: [] };
+  if (plan.world === world) return { plan, left: [], reasons: [] };
   if (worldNamed(world).realProcesses) return toProcesses({ ...plan, world }, systems);
-  return { plan: { ...plan, world, simulation: plan.simulation ?? defaultSimulation }, left: [] };
+  return { plan: { ...plan, world, simulation: plan.simulation ?? defaultSimulation }, left: [], reasons: [] };
 }
 
 function toProcesses({ simulation: _, ...plan }: Plan, systems: Systems): MovedPlan {
-  const faults = withoutImpossible(plan, systems);
+  const impossible = findImpossible(plan, systems);
+  const faults = withoutSteps(plan.faults, impossible.keys());
   const { phases, system } = plan;
   const lost = plan.faults.filter((step) => !faults.includes(step));
   // In virtual time, waiting long costs nothing. With real processes, the user waits too.
@@ -260,16 +263,27 @@ function toProcesses({ simulation: _, ...plan }: Plan, systems: Systems): MovedP
       },
     },
     left: lost.map(({ id, kind }) => ({ id, kind })),
+    reasons: [...new Set(impossible.values())],
   };
 }
 
-/** Removes the faults that are not possible for processes of this system on this machine, and the faults that refer to them. */
-function withoutImpossible({ faults: steps, system: ref, world }: Plan, systems: Systems): readonly FaultStep[] {
+/** By id, why a fault is not possible for processes of this system on this machine. */
+function findImpossible({ faults: steps, system: ref, world }: Plan, systems: Systems): Map<string, string> {
+  const impossible = new Map<string, string>();
   const system = findSystem(systems, ref);
   // An unknown system is reported when the plan is resolved.
-  if (system === undefined) return steps;
+  if (system === undefined) return impossible;
   const support = faultSupport(system, world, ref.config);
-  const gone = new Set(steps.filter((step) => unmetNeed(step, support) !== undefined).map(({ id }) => id));
+  for (const step of steps) {
+    const unmet = unmetNeed(step, support);
+    if (unmet !== undefined) impossible.set(step.id, unmet.why);
+  }
+  return impossible;
+}
+
+/** Removes these faults, and the faults that refer to them. */
+function withoutSteps(steps: readonly FaultStep[], ids: Iterable<string>): readonly FaultStep[] {
+  const gone = new Set(ids);
   for (let before = -1; before !== gone.size; ) {
     before = gone.size;
     for (const step of steps) if (namedBy(step).some((id) => gone.has(id))) gone.add(step.id);

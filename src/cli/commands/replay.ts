@@ -97,8 +97,8 @@ async function replay(run: string, flags: ReplayFlags): Promise<number> {
 async function replayLocally(recorded: Plan, world: WorldName, systems: Systems, file: string, flags: ReplayFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter);
   const times = flags.repeat ?? TIMES_DEFAULT;
-  const { plan, left } = movePlan({ ...recorded, build: buildId() }, world, systems);
-  reportLeftOut(left);
+  const { plan, left, reasons } = movePlan({ ...recorded, build: buildId() }, world, systems);
+  reportLeftOut(left, reasons);
   const expansion = resolvePlan(plan, systems);
   const variables = (plan.system.env ?? []).map((name) => ` --env ${quote(name)}`).join('');
   const reproduce = (): string => `npx faultline run ${quote(file)} --world ${world}${variables}`;

@@ -87,8 +87,8 @@ export function optionsThatChangePlans(flags: RunFlags): string[] {
 
 /** The plan in the world, and with the checkers and variables, of the options. */
 export function expandStored(stored: Plan, systems: Systems, flags: RunFlags): Expansion {
-  const { plan, left } = movePlan(stored, flags.world ?? stored.world, systems);
-  reportLeftOut(left);
+  const { plan, left, reasons } = movePlan(stored, flags.world ?? stored.world, systems);
+  reportLeftOut(left, reasons);
   const checkers = flags.checkers === undefined ? plan.checkers : splitList(flags.checkers);
   const env = [...new Set([...(plan.system.env ?? []), ...flags.env.map((text) => text.split('=')[0] ?? '')])];
   const system = env.length === 0 ? plan.system : { ...plan.system, env };

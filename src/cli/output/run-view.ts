@@ -188,9 +188,11 @@ export function listLeftOut(left: readonly LeftBehind[]): string {
   return left.map(({ id, kind }) => `${id} (${kind})`).join(', ');
 }
 
-/** Reports the faults that are left out, before a plan runs on real processes. */
-export function reportLeftOut(left: readonly LeftBehind[]): void {
-  if (left.length > 0) process.stderr.write(`faultline: left out on real processes: ${listLeftOut(left)}\n`);
+/** Reports the faults that are left out, and why, before a plan runs on real processes. */
+export function reportLeftOut(left: readonly LeftBehind[], reasons: readonly string[]): void {
+  if (left.length === 0) return;
+  process.stderr.write(`faultline: left out on real processes: ${listLeftOut(left)}\n`);
+  for (const reason of reasons) process.stderr.write(`  ${readable(reason)}\n`);
 }
 
 /** The stops and cuts of the majority phase are reported like faults, so they are counted here too. */
