@@ -13,7 +13,7 @@ it('npm builds a fresh clone once, and again only after a change or a failed bui
   const at = (path: string) => join(folder.path, path);
   const { prepare } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')).scripts;
   const build = 'printf x >> builds && touch checkers/porcupine-wasm/dist/kernel-bytes.js && node src/main.js && touch dist/code-hash.txt';
-  for (const path of ['compiler', 'dist', 'checkers/porcupine-wasm/dist']) mkdirSync(at(path), { recursive: true });
+  for (const path of ['src', 'compiler', 'dist', 'checkers/porcupine-wasm/dist']) mkdirSync(at(path), { recursive: true });
   cpSync(join(repository, 'scripts/prepare.mjs'), at('scripts/prepare.mjs'));
   writeFileSync(at('src/main.js'), '');
   writeFileSync(at('compiler/package.json'), '{ "name": "typescript", "version": "1.0.0" }');
