@@ -162,14 +162,29 @@ it.skipIf(!canMount).each(['1m', '2m', '3m', '4m'])('a full results disk of %s b
   expect(stdout).not.toContain('crashed');
 });
 
-it('an interrupted run does not blame a node for the majority phase that it left out', async () => {
-  const { child, ended } = startCli(folder.path, ['run', '--seed', '1', '--time-limit', '10m', '--results', 'interrupted']);
-  const readFile = (name: string): string => {
-    const path = join(folder.path, 'interrupted/latest', name);
-    return existsSync(path) ? readFileSync(path, 'utf8') : '';
-  };
-  await until('a fault', () => readFile('history.jsonl').includes('fault-end'));
-  child.kill('SIGINT');
-  expect((await ended).code).toBe(2);
-  expect(readFile('verdict.json')).not.toContain('never asked to serve');
+describe('an interrupted run', () => {
+  /** Sends the signal when the first fault has ended. */
+  async function interrupt(signal: NodeJS.Signals, results: string, ...args: string[]) {
+    const { child, ended } = startCli(folder.path, ['run', ...args, '--seed', '1', '--time-limit', '10m', '--results', results]);
+    const readFile = (name: string): string => {
+      const path = join(folder.path, results, 'latest', name);
+      return existsSync(path) ? readFileSync(path, 'utf8') : '';
+    };
+    await until('a fault', () => readFile('history.jsonl').includes('fault-end'));
+    child.kill(signal);
+    return { ...(await ended), verdict: readFile('verdict.json') };
+  }
+
+  it('does not blame a node for the majority phase that it left out', async () => {
+    const { code, verdict } = await interrupt('SIGINT', 'interrupted');
+    expect(code).toBe(2);
+    expect(verdict).not.toContain('never asked to serve');
+  });
+
+  it.each(['SIGINT', 'SIGTERM'] as const)('of a control leaves open whether its bug is found, after %s', async (signal) => {
+    const suite = writeSuite(folder.path, signal, [`{ name: kv, expect: violation, ${partitions} }`]);
+    const { code, stdout } = await interrupt(signal, signal, suite);
+    expect(code).toBe(2);
+    expect(stdout.replace(/\s+/g, ' ')).toContain(`1 of its 1 runs ended early: interrupted by ${signal}`);
+  });
 });
