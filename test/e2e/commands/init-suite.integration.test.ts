@@ -1,4 +1,6 @@
 /** The suite of `init` is a project's gate, so it must test what a default run tests. `bench detection` compares them on all bugs. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { makeFolder, runCli } from '../support/test-cli.ts';
 
@@ -11,6 +13,13 @@ const runFaults = (...args: string[]) =>
 
 it('passes with correct nodes, and gives no advice about a module that the project lacks', async () => {
   expect(await runFaults()).toMatchObject({ code: 0, stdout: expect.not.stringContaining('durable') });
+});
+
+it('keeps its limits in `sim`, with the option that its comment names', async () => {
+  const suite = readFileSync(join(folder.path, 'store/faultline.yaml'), 'utf8');
+  const option = /^#.*faultline sim.*`(--.+)`/m.exec(suite)?.[1]?.split(' ') ?? [];
+  const result = await runCli(folder.path, 'sim', 'store/faultline.yaml', '--grep', 'faults', '--jobs', '1', ...option);
+  expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('limits hold') });
 });
 
 it('finds a bug that needs a failover scenario', async () => {
