@@ -13,7 +13,7 @@ import { knownNames } from '../../../src/cli/options/subject.ts';
 import { createProgram } from '../../../src/cli/program.ts';
 import type { FaultReport, GateResult, Goal } from '../../../src/core/index.ts';
 import { serveResults } from '../../../src/serve/index.ts';
-import { loadSuite } from '../../../src/suite/index.ts';
+import { loadSuite, readAttachFile } from '../../../src/suite/index.ts';
 import { runBuilt } from '../support/test-cli.ts';
 import { repository } from '../support/test-own-project.ts';
 import { type Surface, surfaceOf } from '../support/test-surface.ts';
@@ -354,6 +354,35 @@ describe('what c8378ab4 added', () => {
     expect(await cli('report', 'bundle')).toMatchObject({ code: 0 });
     for (const file of ['application/api.mjs', 'application/ledger.mjs']) cpSync(at(file), at('bundle', file));
     expect(await runBuilt(at('bundle'), 'run', 'plan.json')).toMatchObject(violation);
+  });
+});
+
+describe('what ccb0873b added', () => {
+  useRelease('ccb0873b');
+
+  it.each([
+    ['scenario-lagging-candidate', 1],
+    ['scenario-lagging-candidate-shrunk', 1],
+    ['members-member-returns', 0],
+    ['bug-stale-read', 1],
+    ['program-client', 0],
+  ])('the run %s keeps its verdict, and can be reported and served', async (plan, code) => {
+    expect(await cli('check', runOf(plan))).toMatchObject({ code });
+    expect(await cli('report', runOf(plan))).toMatchObject({ code: 0 });
+    const [page] = await served(pageOf(plan), `${pageOf(plan)}/report`);
+    expect(page).toContain(`${plan}, seed 1`);
+  });
+
+  it.each(['scenario-lagging-candidate', 'scenario-lagging-candidate-shrunk', 'members-member-returns', 'bug-stale-read'])(
+    'the run %s replays with its outcome',
+    async (plan) => {
+      const { code, stdout } = await cli('replay', runOf(plan));
+      expect([code, stdout]).toEqual([0, expect.stringMatching(/^(identical|same outcome)\n/)]);
+    },
+  );
+
+  it('the documented attach file is accepted', () => {
+    expect(readAttachFile(at('staging.yaml'))).toMatchObject({ name: 'staging' });
   });
 });
 

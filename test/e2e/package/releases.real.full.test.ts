@@ -3,9 +3,9 @@
  * races or short deadlines. The other tests of releases are in releases.integration.test.ts.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { debianPython, hasProgram } from '../../../nodes/test-programs.ts';
 import { findProgram } from '../../../src/cluster/local/process.ts';
 import { buildImage, programLayer } from '../../../src/images/test-images.ts';
 import { startCli } from '../support/test-cli.ts';
@@ -109,7 +109,28 @@ describe('what c8378ab4 added', () => {
   });
 });
 
-describe.each(['9c896c45', 'c8378ab4'])('what %s stored', (release) => {
+describe('what ccb0873b added', () => {
+  useRelease('ccb0873b');
+
+  it('the documented store and application have their bugs', async () => {
+    const simulated = ['--world', 'simulated', '--seed', '1'];
+    expect(await built('run', 'examples/faultline.yaml', ...simulated)).toMatchObject({ code: 1 });
+    expect(await built('run', '--system', './application/shop.yaml', ...simulated)).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('took effect more than once'),
+    });
+  });
+
+  it.skipIf(!hasProgram('redis-server') || !hasProgram(debianPython, ['-c', 'import redis']))(
+    'the plan with a client program runs again',
+    async () => {
+      const env = { PATH: dirname(debianPython) + delimiter + process.env['PATH'] };
+      expect(await startCli(at(), ['run', join(runOf('program-client'), 'plan.json')], env).ended).toMatchObject({ code: 0 });
+    },
+  );
+});
+
+describe.each(['9c896c45', 'c8378ab4', 'ccb0873b'])('what %s stored', (release) => {
   useRelease(release);
 
   it('bugs.json is the baseline of a new search', async () => {
