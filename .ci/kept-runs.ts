@@ -36,6 +36,11 @@ export function hasUnexpectedViolation(run: string): boolean {
   );
 }
 
+/** Whether Faultline itself has failed in the run. */
+export function isBroken(run: string): boolean {
+  return ['verdict.json', 'crash.json'].some((name) => readJson<Pick<RunVerdict, 'outcome'>>(join(run, name))?.outcome === 'broken');
+}
+
 /** In milliseconds since 1970. For a search of crash points, it is the time at which its result was written. */
 export function startTimeOf(run: string): number {
   const search = statSync(join(run, 'crash.json'), { throwIfNoEntry: false });

@@ -6,7 +6,8 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Reporter, SerializedError, TestModule, TestRunEndReason } from 'vitest/node';
 import type { ListedFolder } from '../src/test-resources.ts';
-import { copyRuns, hasUnexpectedViolation, startTimeOf } from './kept-runs.ts';
+import { LEAK } from '../src/test-wait.ts';
+import { copyRuns, hasUnexpectedViolation, isBroken, startTimeOf } from './kept-runs.ts';
 
 export interface TestResults {
   readonly files: readonly FileResult[];
@@ -24,6 +25,10 @@ export interface FileResult {
   readonly keptRuns?: string;
   /** The kept runs with a violation of safety that neither their suite nor a passed test has expected. */
   readonly violations: readonly string[];
+  /** The kept runs that are broken, unless a passed test has expected that. */
+  readonly brokenRuns: readonly string[];
+  /** Whether a test has found something that a run has left behind. */
+  readonly hasLeak: boolean;
 }
 
 export default class StageReporter implements Reporter {
@@ -47,13 +52,14 @@ export default class StageReporter implements Reporter {
 
   #resultOf(file: TestModule): FileResult {
     const path = file.relativeModuleId;
-    const result = { path, passed: [...file.children.allTests('passed')].length, failures: failuresOf(file), violations: [] };
+    const passed = [...file.children.allTests('passed')].length;
+    const result = { path, passed, failures: failuresOf(file), violations: [], brokenRuns: [], hasLeak: hasLeak(file) };
     if (result.failures.length === 0) return result;
     const keptRuns = join(dirname(this.#folderList), 'runs', path);
     const runs = this.#foldersOf(file).flatMap((folder) => copyRuns(folder, join(keptRuns, basename(folder))));
     if (runs.length === 0) return result;
-    const violations = runs.filter((run) => hasUnexpectedViolation(run) && !this.#isControl(run, file));
-    return { ...result, keptRuns, violations };
+    const unwanted = runs.filter((run) => !this.#isControl(run, file));
+    return { ...result, keptRuns, violations: unwanted.filter(hasUnexpectedViolation), brokenRuns: unwanted.filter(isBroken) };
   }
 
   /** Whether the run is a stored fixture, or was made by a test that has passed and so has wanted its outcome. */
@@ -81,8 +87,16 @@ export default class StageReporter implements Reporter {
 
 function failuresOf(file: TestModule): string[] {
   const tests = [...file.children.allTests('failed'), ...file.children.allTests('pending')];
-  const errors = [file, ...file.children.allSuites()].flatMap((suite) => suite.errors());
-  return [...tests.map(({ fullName }) => fullName), ...errors.map(firstLineOf)];
+  return [...tests.map(({ fullName }) => fullName), ...errorsOutsideOfTests(file).map(firstLineOf)];
+}
+
+function errorsOutsideOfTests(file: TestModule): SerializedError[] {
+  return [file, ...file.children.allSuites()].flatMap((suite) => suite.errors());
+}
+
+function hasLeak(file: TestModule): boolean {
+  const ofTests = [...file.children.allTests('failed')].flatMap((test) => test.result().errors ?? []);
+  return [...ofTests, ...errorsOutsideOfTests(file)].some(({ message }) => String(message).includes(LEAK));
 }
 
 function firstLineOf({ message }: SerializedError): string {

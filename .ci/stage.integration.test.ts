@@ -14,6 +14,7 @@ const prelude = `
   import fs from 'node:fs';
   import { afterAll, beforeAll, expect, it } from 'vitest';
   import { makeFolder } from ${JSON.stringify(join(repository, 'src/test-resources.ts'))};
+  import { LEAK } from ${JSON.stringify(join(repository, 'src/test-wait.ts'))};
   const folder = makeFolder();
   afterAll(folder.remove);
   const attempts = expect.getState().testPath + '.attempts';
@@ -28,13 +29,13 @@ const prelude = `
     while (Date.now() < startedAt.getTime() + 3) await new Promise(setImmediate);
   }`;
 
-function run(name: string, files: Record<string, string>, script = 'vitest run --no-isolate') {
+function run(name: string, files: Record<string, string>, script = 'vitest run --no-isolate', isStrict = false) {
   const root = join(folder.path, name);
   mkdirSync(root);
   symlinkSync(join(repository, 'node_modules'), join(root, 'node_modules'));
   writeFileSync(join(root, 'package.json'), JSON.stringify({ type: 'module', scripts: { test: script } }));
   for (const [file, text] of Object.entries(files)) writeFileSync(join(root, `${file}.test.js`), `${prelude}\n${text}`);
-  return runStage({ name: 'stage', script: 'test' }, { root, resultsFolder: join(root, 'results'), output: 'ignore' });
+  return runStage({ name: 'stage', script: 'test' }, { root, resultsFolder: join(root, 'results'), output: 'ignore', isStrict });
 }
 
 describe('a stage', () => {
@@ -80,6 +81,10 @@ describe('a stage', () => {
     expect(foldersOf(file)).toHaveLength(attempts);
   });
 
+  it('names the files that passed only when repeated', () => {
+    expect(result.repeated.toSorted()).toEqual(['late-hook.real.test.js', 'late.real.test.js']);
+  });
+
   it('counts each test once', () => {
     expect(result).toMatchObject({ passed: 4, failed: 5 });
   });
@@ -92,6 +97,28 @@ describe('a stage', () => {
 
   it('removes every temporary folder', () => {
     expect(Object.keys(files).flatMap(foldersOf).filter(existsSync)).toEqual([]);
+  });
+});
+
+describe('a leak or a broken run', () => {
+  const files = {
+    'leaking.real': `it('leaves a process', () => expect(isFirst ? [1234] : [], LEAK).toEqual([]));`,
+    'leaking-hook.real': `afterAll(() => expect(isFirst, LEAK).toBe(false)); it('runs', () => {});`,
+    'breaking.real': `it('breaks a run', () => find('liveness', { outcome: 'broken' }).then(failOnce));`,
+    'late.real': `
+      it('expects a broken run', () => find('liveness', { outcome: 'broken' }));
+      it('misses a deadline', () => find('liveness', { outcome: 'violation' }).then(failOnce));`,
+  };
+
+  it('is not excused by a repeat for a release, unlike a missed deadline', async () => {
+    const { repeated, failed, notes } = await run('strict', files, undefined, true);
+    expect({ repeated, failed }).toEqual({ repeated: ['late.real.test.js'], failed: 3 });
+    expect(notes).toEqual(expect.arrayContaining(['    a run has left something behind', expect.stringMatching(/broken run: .*breaking/)]));
+  });
+
+  it('is repeated in the gate', async () => {
+    const { repeated, failed } = await run('lenient', { 'breaking.real': files['breaking.real'] });
+    expect({ repeated, failed }).toEqual({ repeated: ['breaking.real.test.js'], failed: 0 });
   });
 });
 

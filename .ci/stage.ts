@@ -1,6 +1,7 @@
 /**
  * Runs one script of tests. Real clusters have deadlines, which a busy machine can make them miss, so a failed file with real clusters is
  * repeated once, alone. No lack of CPU excuses a wrong answer, so a file with an unexpected violation of safety is never repeated.
+ * For a release, neither is a file with a leak or a broken run.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
@@ -21,6 +22,8 @@ export interface StageOptions {
   readonly root: string;
   readonly resultsFolder: string;
   readonly output: 'inherit' | 'ignore';
+  /** Whether a leak or a broken run rules out a repeat. */
+  readonly isStrict?: boolean;
 }
 
 export interface StageResult {
@@ -29,6 +32,8 @@ export interface StageResult {
   readonly failed: number;
   /** Lines for the end of the log: the duration, and each file that failed or was repeated. */
   readonly notes: readonly string[];
+  /** The files that passed only when repeated. */
+  readonly repeated: readonly string[];
 }
 
 const reporter = fileURLToPath(new URL('reporter.ts', import.meta.url));
@@ -37,16 +42,18 @@ export async function runStage(stage: Stage, options: StageOptions): Promise<Sta
   const startedAtMs = performance.now();
   const { files, otherErrors } = await runScript(stage, options);
   const notes = otherErrors.map((error) => `  failed: ${error}`);
+  const repeated: string[] = [];
   let passed = 0;
   let failed = otherErrors.length;
   for (const file of files) {
-    const repeat = mayRepeat(file) ? await repeatAlone(file, stage, options) : undefined;
+    const repeat = mayRepeat(file, options) ? await repeatAlone(file, stage, options) : undefined;
     passed += (repeat ?? file).passed;
     failed += (repeat ?? file).failures.length;
     if (file.failures.length > 0) notes.push(...describeFailure(file, repeat, options.root));
+    if (repeat?.failures.length === 0) repeated.push(file.path);
   }
   const seconds = Math.round((performance.now() - startedAtMs) / 1000);
-  return { passed, failed, notes: [`npm run ${stage.script} took ${seconds} s`, ...notes] };
+  return { passed, failed, notes: [`npm run ${stage.script} took ${seconds} s`, ...notes], repeated };
 }
 
 async function runScript(stage: Stage, { root, resultsFolder, output }: StageOptions, ...files: string[]): Promise<TestResults> {
@@ -70,7 +77,8 @@ async function runScript(stage: Stage, { root, resultsFolder, output }: StageOpt
   return failed && !hasFailure ? { ...results, otherErrors: ['the script failed, though no test did'] } : results;
 }
 
-function mayRepeat({ path, failures, violations }: FileResult): boolean {
+function mayRepeat({ path, failures, violations, brokenRuns, hasLeak }: FileResult, { isStrict = false }: StageOptions): boolean {
+  if (isStrict && (hasLeak || brokenRuns.length > 0)) return false;
   return failures.length > 0 && basename(path).includes('.real.') && violations.length === 0;
 }
 
@@ -83,8 +91,10 @@ async function repeatAlone(file: FileResult, stage: Stage, options: StageOptions
 
 function describeFailure(file: FileResult, repeat: FileResult | undefined, root: string): string[] {
   const attempts = repeat === undefined ? [file] : [file, repeat];
-  const details = attempts.flatMap(({ failures, violations, keptRuns }) => [
+  const details = attempts.flatMap(({ failures, violations, brokenRuns, hasLeak, keptRuns }) => [
     ...failures,
+    ...(hasLeak ? ['a run has left something behind'] : []),
+    ...brokenRuns.map((run) => `broken run: ${relative(root, run)}`),
     ...violations.map((run) => `unexpected violation of safety: ${relative(root, run)}`),
     ...(keptRuns === undefined ? [] : [`its runs are in ${relative(root, keptRuns)}`]),
   ]);

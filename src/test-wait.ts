@@ -12,3 +12,11 @@ export async function until(what: string, condition: () => boolean | Promise<boo
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
+
+/** The message of each expectation that a run has left nothing behind. The full tier does not repeat a file that fails with it. */
+export const LEAK = 'something was left behind';
+
+/** Waits until what a run has started or made is gone. */
+export function untilGone(what: string, isGone: () => boolean): Promise<void> {
+  return until(`the end of ${what}: ${LEAK}`, isGone);
+}

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { latestRun, processesOf, until } from '../../test/e2e/support/test-cli.ts';
 import { makeProject } from '../../test/e2e/support/test-own-project.ts';
+import { LEAK, untilGone } from '../test-wait.ts';
 
 const folder = makeProject();
 afterAll(() => folder.remove());
@@ -35,10 +36,10 @@ it.each(['an abort', 'a kill'])('%s of the test ends its run cleanly', async (en
   await closed;
   expect(output).toBe(end === 'a kill' ? '' : 'stopped 0\n');
   // An aborted test waits for its run. A killed test cannot, so this test does.
-  if (end === 'a kill') await until('the program to end', () => existsSync(join(latestRun(folder.path), 'report.html')));
-  expect(processesOf(folder.path)).toEqual([]);
+  if (end === 'a kill') await untilGone('the program', () => existsSync(join(latestRun(folder.path), 'report.html')));
+  expect(processesOf(folder.path), LEAK).toEqual([]);
   expect(existsSync(join(latestRun(folder.path), 'verdict.json'))).toBe(true);
-  expect(existsSync(join(latestRun(folder.path), 'work'))).toBe(false);
+  expect(existsSync(join(latestRun(folder.path), 'work')), LEAK).toBe(false);
 });
 
 it('a test that is killed at once leaves no program running', async () => {
@@ -51,7 +52,7 @@ it('a test that is killed at once leaves no program running', async () => {
   );
   const test = spawn(process.execPath, [early], { cwd: folder.path, stdio: 'inherit' });
   await new Promise((resolve) => test.once('close', resolve));
-  await until('the program to end', () => !isRunning(`--results=${folder.path}`));
+  await untilGone('the program', () => !isRunning(`--results=${folder.path}`));
 });
 
 /** Whether a process has this argument. */

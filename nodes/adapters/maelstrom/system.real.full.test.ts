@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, RunSummary } from '../../../src/core/index.ts';
+import { LEAK } from '../../../src/test-wait.ts';
 import { processesOf, runBuilt } from '../../../test/e2e/support/test-cli.ts';
 import { makeProject, repository } from '../../../test/e2e/support/test-own-project.ts';
 import { maelstrom } from './system.ts';
@@ -36,7 +37,7 @@ describe.each(['local', 'simulated'])('in the world %s', (world) => {
     expect(outcome, explanation).toBe('pass');
     expect([checkers['linearizability'], checkers['crashes']]).toEqual([{ verdict: 'valid' }, { verdict: 'valid' }]);
     expect(faults.map(({ state }) => state)).toEqual(['in-force', 'in-force']);
-    expect(processesOf(folder.path)).toEqual([]);
+    expect(processesOf(folder.path), LEAK).toEqual([]);
   });
 
   it('raft-safety reads the events on standard error', async () => {

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { deadline } from '../../test-wait.ts';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { LEAK, untilGone } from '../../test-wait.ts';
 import { type Guard, startGuard } from './guard.ts';
 import { findProcessesOfRun, RUN_VARIABLE } from './process-tree.ts';
 import { readStartTime } from './procfs.ts';
@@ -30,7 +30,7 @@ describe('the guard', () => {
     expect(readFileSync(`/proc/${guard.pid}/environ`, 'utf8')).not.toContain(RUN_VARIABLE);
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.kill(guard.pid, signal);
     await new Promise<void>((resolve) => guard.done(resolve));
-    expect(liveGuards()).toEqual([]);
+    expect(liveGuards(), LEAK).toEqual([]);
     expect(existsSync(join(runFolder, 'guard.log'))).toBe(false);
   });
 
@@ -71,11 +71,11 @@ describe('the guard', () => {
     const { guard } = await firstLine(harness);
     expect(liveGuards()).toEqual([String(guard)]);
     process.kill(harness.pid ?? 0, 'SIGKILL');
-    await vi.waitUntil(() => liveGuards().length === 0, deadline);
-    await vi.waitUntil(() => listed.signalCode === 'SIGKILL' && unlisted.signalCode === 'SIGKILL', deadline);
-    expect(existsSync(join(runFolder, 'work'))).toBe(false);
+    await untilGone('the guard', () => liveGuards().length === 0);
+    await untilGone('both processes', () => listed.signalCode === 'SIGKILL' && unlisted.signalCode === 'SIGKILL');
+    expect(existsSync(join(runFolder, 'work')), LEAK).toBe(false);
     expect([existsSync(runFolder), existsSync(outside)]).toEqual([true, true]);
-    expect(findProcessesOfRun(runId)).toEqual([]);
+    expect(findProcessesOfRun(runId), LEAK).toEqual([]);
     expect(findProcessesOfRun(`${runId}-2`)).toEqual([another.pid]);
     expect([recycled.signalCode, recycled.exitCode]).toEqual([null, null]);
     expect(readFileSync(join(runFolder, 'guard.log'), 'utf8')).toContain(String(unlisted.pid));
@@ -109,8 +109,8 @@ describe('the guard', () => {
       expect(findProcessesOfRun(runId).length).toBe(5);
       // At the whole group, as a terminal does it.
       process.kill(signal === 'SIGKILL' ? (harness.pid ?? 0) : -(harness.pid ?? 0), signal);
-      await vi.waitUntil(() => findProcessesOfRun(runId).length === 0 && !existsSync(join(runFolder, 'work')), deadline);
-      await vi.waitUntil(() => liveGuards().length === 0, deadline);
+      await untilGone('the nodes and their folder', () => findProcessesOfRun(runId).length === 0 && !existsSync(join(runFolder, 'work')));
+      await untilGone('the guard', () => liveGuards().length === 0);
       expect(existsSync(join(runFolder, 'logs', 'n1.log'))).toBe(true);
     },
   );

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Connection, Json, NodeLaunch, Program, Reply, System, TraceItem } from '../../core/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
-import { deadline } from '../../test-wait.ts';
+import { deadline, LEAK } from '../../test-wait.ts';
 import type { NodeDeath } from '../cluster.ts';
 import { clocksOrFailing } from '../index.ts';
 import { createLocalCluster, type LocalCluster } from './index.ts';
@@ -30,8 +30,8 @@ beforeAll(async () => {
 afterEach(async () => {
   for (const { cluster, runId, runFolder } of open.splice(0)) {
     await completed((done) => cluster.close(done));
-    expect(findProcessesOfRun(runId)).toEqual([]);
-    expect(existsSync(join(runFolder, 'work'))).toBe(false);
+    expect(findProcessesOfRun(runId), LEAK).toEqual([]);
+    expect(existsSync(join(runFolder, 'work')), LEAK).toBe(false);
     expect(existsSync(join(runFolder, 'guard.log'))).toBe(false);
   }
   expect(listeningPorts()).toEqual([]);
@@ -185,7 +185,7 @@ describe('a local cluster', () => {
     await expect(starting).rejects.toMatchObject({ code: 'node-not-ready' });
     await Promise.all(closings);
     await completed((done) => cluster.close(done));
-    expect(findProcessesOfRun(runId)).toEqual([]);
+    expect(findProcessesOfRun(runId), LEAK).toEqual([]);
     await expect(start(cluster, 'n1')).rejects.toMatchObject({ code: 'cluster-closed' });
   });
 
@@ -262,7 +262,7 @@ describe('a local cluster', () => {
       expect(processesOfN1(runId)).not.toContain(first);
       await vi.waitUntil(() => processesOfN1(runId).length === 2, deadline);
       await completed((done) => cluster.processes.kill('n1', done));
-      expect(processesOfN1(runId)).toEqual([]);
+      expect(processesOfN1(runId), LEAK).toEqual([]);
       expect(deaths).toEqual([]);
     });
 
@@ -273,7 +273,7 @@ describe('a local cluster', () => {
       process.kill(processesOfN1(runId).find((other) => other !== pid) ?? 0, 'SIGTERM');
       await vi.waitUntil(() => deaths.length > 0, deadline);
       expect(deaths).toMatchObject([{ node: 'n1', how: 'SIGTERM of its helper' }]);
-      expect(processesOfN1(runId)).toEqual([]);
+      expect(processesOfN1(runId), LEAK).toEqual([]);
     });
   });
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { System } from '../../core/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
-import { deadline } from '../../test-wait.ts';
+import { deadline, LEAK } from '../../test-wait.ts';
 import type { LateStart, NodeDeath } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { noGuard } from './guard.ts';
@@ -37,7 +37,7 @@ beforeEach(() => {
 afterEach(async () => {
   await completed((done) => node.stop(2_000, done));
   clock.stop();
-  expect(findProcessesOfRun(runId)).toEqual([]);
+  expect(findProcessesOfRun(runId), LEAK).toEqual([]);
 });
 afterAll(() => ground.remove());
 
@@ -72,7 +72,7 @@ describe('a node as a process', () => {
       message: expect.stringMatching(/within 1 ms.*some text before.*n1\.log/s),
     });
     expect([slow.state(), deaths]).toEqual(['down', []]);
-    expect(findProcessesOfRun(runId)).toEqual([]);
+    expect(findProcessesOfRun(runId), LEAK).toEqual([]);
   });
 
   it('reports its exit before it was ready, as a death only if an earlier start succeeded', async () => {
@@ -93,7 +93,7 @@ describe('a node as a process', () => {
     await expect(again).rejects.toMatchObject({ code: 'node-not-back', message: expect.stringContaining('within 2 ms') });
     expect(lateStarts).toMatchObject([{ node: 'n1', boot: 2, allowedMs: 1, isReady: false, lastLines: ['some text before'] }]);
     expect([slow.state(), deaths]).toEqual(['down', []]);
-    expect(findProcessesOfRun(runId)).toEqual([]);
+    expect(findProcessesOfRun(runId), LEAK).toEqual([]);
   });
 
   it('refuses a program that cannot be run', async () => {
@@ -135,7 +135,7 @@ describe('a node as a process', () => {
     await completed((done) => node.resume(done));
     expect(readThreadStates(pid)).not.toContain('T');
     await completed((done) => node.kill(done));
-    expect([findProcessesOfRun(runId), deaths]).toEqual([[], []]);
+    expect([findProcessesOfRun(runId), deaths], LEAK).toEqual([[], []]);
     expect(await started()).toEqual({ boot: 2 });
   });
 
@@ -143,7 +143,7 @@ describe('a node as a process', () => {
     await started(['parent']);
     expect(findProcessesOfRun(runId)).toHaveLength(2);
     await completed((done) => node.kill(done));
-    expect(findProcessesOfRun(runId)).toEqual([]);
+    expect(findProcessesOfRun(runId), LEAK).toEqual([]);
   });
 
   it('can be killed while paused, and refuses calls that its state does not allow', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Done, Listening, NodeLaunch, System } from '../../core/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
-import { deadline } from '../../test-wait.ts';
+import { deadline, LEAK } from '../../test-wait.ts';
 import type { NodeDeath } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { noGuard } from './guard.ts';
@@ -63,7 +63,7 @@ beforeEach(async () => {
 afterEach(async () => {
   clock.stop();
   await Promise.all(others.splice(0).map((server) => new Promise((closed) => server.close(closed))));
-  expect(findProcessesOfRun(runId)).toEqual([]);
+  expect(findProcessesOfRun(runId), LEAK).toEqual([]);
 });
 afterAll(() => rmSync(runFolder, { recursive: true, force: true }));
 

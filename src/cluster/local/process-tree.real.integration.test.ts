@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
-import { deadline } from '../../test-wait.ts';
+import { deadline, LEAK } from '../../test-wait.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { canTrace, createDiskCalls } from './disk-faults.ts';
 import { sweepRun } from './guard.ts';
@@ -64,18 +64,18 @@ describe.each([
     expect(isStopped(child)).toBe(false);
     node.kill();
     await exitOf(node);
-    expect([isAlive(child), isAlive(other.pid)]).toEqual([false, true]);
+    expect([isAlive(child), isAlive(other.pid)], LEAK).toEqual([false, true]);
   });
 
   it('is found by the run alone, as after a kill of the harness', async () => {
     await sweepRun(runId, new SharedMemory());
-    expect(isAlive(child)).toBe(false);
+    expect(isAlive(child), LEAK).toBe(false);
   });
 
   it('gets the stop signal once its parent has ended', async () => {
     node.askToEnd('SIGTERM');
     expect(await exitOf(node)).toMatchObject({ signal: 'SIGTERM' });
-    expect(isAlive(child)).toBe(false);
+    expect(isAlive(child), LEAK).toBe(false);
   });
 });
 

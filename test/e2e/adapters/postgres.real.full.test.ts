@@ -6,6 +6,7 @@ import { defaultConfig, findPostgresProgram } from '../../../nodes/adapters/post
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { localCapabilities } from '../../../src/cluster/local/index.ts';
 import type { CampaignSummary } from '../../../src/core/index.ts';
+import { LEAK, untilGone } from '../../../src/test-wait.ts';
 import { makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -119,9 +120,12 @@ describe.skipIf(!isInstalled())('PostgreSQL', () => {
     expect([existsSync(work), segments().length > 0]).toEqual([true, true]);
     child.kill(signal);
     await ended;
-    await until('the clean-up', () => !existsSync(work));
-    expect(segments()).toEqual([]);
-    expect(read('/proc/self/mountinfo')).not.toContain(work.replaceAll(' ', '\\040'));
-    expect(pids.filter((pid) => read(`/proc/${pid}/cmdline`).includes('postgres'))).toEqual([]);
+    await untilGone('the work folder', () => !existsSync(work));
+    expect(segments(), LEAK).toEqual([]);
+    expect(read('/proc/self/mountinfo'), LEAK).not.toContain(work.replaceAll(' ', '\\040'));
+    expect(
+      pids.filter((pid) => read(`/proc/${pid}/cmdline`).includes('postgres')),
+      LEAK,
+    ).toEqual([]);
   });
 });

@@ -6,6 +6,7 @@ import { hasProgram } from '../../../nodes/test-programs.ts';
 import { readProcesses, readStartTime, readThreadStates } from '../../../src/cluster/local/procfs.ts';
 import { describeUntested, packageUrl } from '../../../src/core/index.ts';
 import { buildImage, programLayer } from '../../../src/images/test-images.ts';
+import { LEAK, untilGone } from '../../../src/test-wait.ts';
 import { until } from '../support/test-cli.ts';
 import { Project } from '../support/test-containers.ts';
 
@@ -334,11 +335,11 @@ volumes: { notes: {} }
     expect(started.length).toBeGreaterThan(10);
     process.kill(-Number(command.pid), signal);
     await command;
-    await until('all processes to end', () =>
+    await untilGone('all processes', () =>
       started.every(({ pid, startTime }) => readStartTime(pid) !== startTime || readThreadStates(pid).every((state) => state === 'Z')),
     );
-    expect(existsSync(join(latest, 'work'))).toBe(false);
-    expect(readFileSync('/proc/self/mountinfo', 'utf8')).not.toContain(project.folder.split(' ').at(-1));
+    expect(existsSync(join(latest, 'work')), LEAK).toBe(false);
+    expect(readFileSync('/proc/self/mountinfo', 'utf8'), LEAK).not.toContain(project.folder.split(' ').at(-1));
   });
 
   it('is fetched again after `clean --images`', async () => {

@@ -5,6 +5,7 @@ import { reportMissing } from '../../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { type CampaignSummary, orUndefined, type RunVerdict } from '../../../src/core/index.ts';
 import { isBusy } from '../../../src/run/index.ts';
+import { LEAK, untilGone } from '../../../src/test-wait.ts';
 import { keepBusy, occupyCore } from '../support/test-busy-core.ts';
 import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
 import { guardOf, stateOf } from '../support/test-leftovers.ts';
@@ -68,9 +69,12 @@ describe.each(worlds)('two runs at one time in the world %s', (world) => {
     const guards = workers.map((pid) => guardOf(pid) ?? 0);
     expect(guards).not.toContain(0);
     const untilNothingIsLeft = async (): Promise<void> => {
-      await until('the workers and guards to end', () => [...workers, ...guards].every((pid) => ['Z', undefined].includes(stateOf(pid))));
-      expect(processesOf(cwd)).toEqual([]);
-      expect(runsOf(cwd).filter((dir) => existsSync(join(dir, 'work')))).toEqual([]);
+      await untilGone('the workers and guards', () => [...workers, ...guards].every((pid) => ['Z', undefined].includes(stateOf(pid))));
+      expect(processesOf(cwd), LEAK).toEqual([]);
+      expect(
+        runsOf(cwd).filter((dir) => existsSync(join(dir, 'work'))),
+        LEAK,
+      ).toEqual([]);
     };
     return { ...command, cwd, workers, untilNothingIsLeft };
   }

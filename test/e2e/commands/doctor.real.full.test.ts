@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { canSetClocks } from '../../../src/cluster/local/index.ts';
+import { LEAK } from '../../../src/test-wait.ts';
 import { processesOf, runBuilt } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
 
@@ -40,7 +41,7 @@ describe('faultline doctor --system', () => {
     const { code, stdout } = await doctor('./direct.mjs');
     expect(code, stdout).toBe(255);
     expect(problems(stdout)).toEqual([expect.stringContaining('the nodes reach each other through their links')]);
-    expect(processesOf(project)).toEqual([]);
+    expect(processesOf(project), LEAK).toEqual([]);
     expect(stdout).toMatch(/n\d has dialled n1 directly\. `launch` must tell it other addresses/);
     expect(stdout).toMatch(/`cas` failed with the error `bad-request`[\s\S]*say so in the module: operations: \['read', 'write'\]/);
   });

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, writeFileSync } fr
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type HistoryEvent, orUndefined } from '../../../src/core/index.ts';
+import { LEAK, untilGone } from '../../../src/test-wait.ts';
 import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
 import { guardOf, listeningSockets, nodeProcess, stateOf, stillListening } from '../support/test-leftovers.ts';
 
@@ -40,10 +41,10 @@ describe('a run that is ended early', () => {
 
     child.kill('SIGKILL');
     await ended;
-    await until('the guard to end every process', () => processesOf(folder.path).length === 0);
+    await untilGone('every process', () => processesOf(folder.path).length === 0);
     await until('the guard to remove the working folder', () => !existsSync(join(latestRun(folder.path), 'work')));
-    await until('the guard to end', () => stateOf(guard) === undefined || stateOf(guard) === 'Z');
-    expect(stillListening(sockets)).toEqual([]);
+    await untilGone('the guard', () => stateOf(guard) === undefined || stateOf(guard) === 'Z');
+    expect(stillListening(sockets), LEAK).toEqual([]);
     expect(activeFaults()).toEqual(['pause n1', 'kill n2']);
     const checked = await runCli(folder.path, 'check', 'results/latest', '--reporter', 'json');
     expect(checked.code).toBe(2);
@@ -62,7 +63,7 @@ describe('a run that is ended early', () => {
     await until('a finding', () => stderr.includes('found by raft-safety'));
     child.kill('SIGKILL');
     await ended;
-    await until('the guard to end every process', () => processesOf(folder.path).length === 0);
+    await untilGone('every process', () => processesOf(folder.path).length === 0);
     expect((await runCli(folder.path, 'check', 'results/latest')).code).toBe(1);
   });
 
@@ -90,7 +91,7 @@ describe('a run that is ended early', () => {
     child.kill('SIGINT');
     const { code, stdout, stderr } = await ended;
     expect(code, stdout + stderr).toBe(2);
-    expect(processesOf(cwd)).toEqual([]);
+    expect(processesOf(cwd), LEAK).toEqual([]);
   });
 
   it('is inconclusive after Ctrl-C, with a verdict and a report, and leaves no process or socket', async () => {
@@ -102,9 +103,9 @@ describe('a run that is ended early', () => {
     const { code, stdout } = await ended;
     expect(code).toBe(2);
     expect(JSON.parse(stdout)).toMatchObject({ outcome: 'inconclusive', exitCode: 2 });
-    expect(processesOf(folder.path)).toEqual([]);
-    expect(stillListening(sockets)).toEqual([]);
-    expect(existsSync(join(latestRun(folder.path), 'work'))).toBe(false);
+    expect(processesOf(folder.path), LEAK).toEqual([]);
+    expect(stillListening(sockets), LEAK).toEqual([]);
+    expect(existsSync(join(latestRun(folder.path), 'work')), LEAK).toBe(false);
     expect(existsSync(join(latestRun(folder.path), 'verdict.json'))).toBe(true);
     expect(existsSync(join(latestRun(folder.path), 'report.html'))).toBe(true);
   });

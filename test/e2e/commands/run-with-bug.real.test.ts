@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { LEAK } from '../../../src/test-wait.ts';
 import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -14,6 +15,6 @@ describe('a run with a planted bug', () => {
     expect(found.stdout).toContain('VIOLATION');
     expect(found.stdout).toMatch(/is not linearizable|without a leader|read/);
     expect((await runCli(folder.path, 'check', 'results/latest')).code).toBe(1);
-    expect(existsSync(join(latestRun(folder.path), 'work'))).toBe(false);
+    expect(existsSync(join(latestRun(folder.path), 'work')), LEAK).toBe(false);
   });
 });

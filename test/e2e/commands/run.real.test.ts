@@ -2,6 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
+import { LEAK } from '../../../src/test-wait.ts';
 import { latestRun, makeFolder, processesOf, runBuilt, runCli } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -59,7 +60,7 @@ describe('a run of a correct system', () => {
       'verdict.json',
     ];
     expect(readdirSync(dir).sort()).toEqual(files);
-    expect(processesOf(folder.path)).toEqual([]);
+    expect(processesOf(folder.path), LEAK).toEqual([]);
     expect(readFileSync(join(dir, 'report.html'), 'utf8').length).toBeGreaterThan(50_000);
   });
 
@@ -102,6 +103,6 @@ describe('a run of a correct system', () => {
     const listed = await runCli(cwd, 'list', 'runs');
     expect(listed.stdout.match(/ pass$/gm)).toHaveLength(2);
     expect(await runCli(cwd, 'clean', '--keep', '0')).toMatchObject({ code: 0, stdout: 'removed 2 runs\n' });
-    expect(processesOf(folder.path)).toEqual([]);
+    expect(processesOf(folder.path), LEAK).toEqual([]);
   });
 });

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { LEAK } from '../../../src/test-wait.ts';
 import { makeFolder, processesOf, runBuilt, startCli, until } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -74,7 +75,7 @@ it('finds the fault that matters, and keeps only that plan when it is interrupte
   expect(realpathSync(at('results', 'latest'))).toBe(dir);
   expect(readdirSync(dirname(dir))).toEqual([basename(dir)]);
   expect([existsSync(join(dir, 'report.html')), existsSync(join(original, 'report.html'))]).toEqual([true, true]);
-  expect(processesOf(folder.path)).toEqual([]);
+  expect(processesOf(folder.path), LEAK).toEqual([]);
 });
 
 it('keeps a scenario at its place if that fails alone', async () => {

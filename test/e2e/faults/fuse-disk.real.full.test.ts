@@ -8,6 +8,7 @@ import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { readProcesses, readThreadStates } from '../../../src/cluster/local/procfs.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { orUndefined } from '../../../src/core/index.ts';
+import { LEAK, untilGone } from '../../../src/test-wait.ts';
 import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -126,8 +127,8 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
     process.kill(Number({ server: server?.pid, harness: server?.parent, command: child.pid }[victim]), signal);
 
     expect((await ended).code).not.toBe(1);
-    await until('all processes to end', () => started.every(({ pid }) => readThreadStates(pid).every((state) => state === 'Z')));
-    expect(existsSync(join(latestRun(cwd), 'work'))).toBe(false);
+    await untilGone('all processes', () => started.every(({ pid }) => readThreadStates(pid).every((state) => state === 'Z')));
+    expect(existsSync(join(latestRun(cwd), 'work')), LEAK).toBe(false);
     const verdict = orUndefined(() => JSON.parse(read(cwd, 'verdict.json')));
     expect(outcomes).toContain(verdict?.outcome);
     if (victim === 'server') expect(JSON.stringify(verdict)).toContain('disk-server-failed');

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { localCapabilities } from '../../../src/cluster/local/index.ts';
 import type { RunVerdict } from '../../../src/core/index.ts';
+import { LEAK } from '../../../src/test-wait.ts';
 import { main, makeFolder, processesOf, runBuilt } from '../support/test-cli.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
 
@@ -40,7 +41,7 @@ describe.each([
     writeSmallSystem(folder.path, 'detached', { ...durable, starts }, under(kind));
     const { code, verdict } = await run('detached');
     expect([code, verdict.faults[0]?.state], JSON.stringify(verdict.reason ?? verdict.checkers)).toEqual([0, 'in-force']);
-    expect(processesOf(folder.path)).toEqual([]);
+    expect(processesOf(folder.path), LEAK).toEqual([]);
   });
 });
 

@@ -9,6 +9,7 @@ import { run } from '../../../src/api/index.ts';
 import { type ProcessEntry, readProcesses, readStartTime, readThreadStates } from '../../../src/cluster/local/procfs.ts';
 import { canUseNamespaces, namespaceMachines } from '../../../src/cluster/namespaces/index.ts';
 import { toolEnvironment } from '../../../src/cluster/namespaces/tools.ts';
+import { LEAK, untilGone } from '../../../src/test-wait.ts';
 import { latestRun, main, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
 
 const fixture = (name: string): string => fileURLToPath(new URL(`../../../src/cluster/namespaces/fixtures/${name}`, import.meta.url));
@@ -164,8 +165,8 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
     expect([null, 2, 255]).toContain((await ended).code);
     const lives = ({ pid, startTime }: ProcessEntry) =>
       readStartTime(pid) === startTime && readThreadStates(pid).some((state) => state !== 'Z');
-    await until('all processes to end', () => !started.some(lives));
-    expect(existsSync(join(latestRun(cwd), 'work'))).toBe(false);
+    await untilGone('all processes', () => !started.some(lives));
+    expect(existsSync(join(latestRun(cwd), 'work')), LEAK).toBe(false);
     expect((await runBuilt(cwd, 'check', 'results/latest')).code).not.toBe(1);
   });
 

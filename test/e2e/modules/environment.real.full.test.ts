@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, Plan } from '../../../src/core/index.ts';
+import { untilGone } from '../../../src/test-wait.ts';
 import { type CliResult, latestRun, makeFolder, processesOf, runCli, runCliWith, startCli, until } from '../support/test-cli.ts';
 import { guardOf } from '../support/test-leftovers.ts';
 
@@ -142,7 +143,7 @@ setInterval(() => {
     expect(all).toHaveLength(5);
     for (const pid of all) process.kill(pid, 'SIGKILL');
     await ended;
-    await until('the nodes to be gone', () => processesOf(cwd).length === 0);
+    await untilGone('the nodes', () => processesOf(cwd).length === 0);
     expectNoSecretIn(cwd);
   });
 

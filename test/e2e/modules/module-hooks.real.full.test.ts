@@ -3,6 +3,7 @@ import { chmodSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
+import { LEAK } from '../../../src/test-wait.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
 
@@ -84,8 +85,8 @@ describe.skipIf(process.getuid?.() !== 0)('as root', () => {
     const { code, read, said, summary } = await run({ atStart, fields });
     expect(code, said).toBe(0);
     expect(read('logs/n1.log')).toContain('uid 65534 false');
-    expect(existsSync(join(calls()[0] ?? '', '../..'))).toBe(false);
-    expect(readdirSync(summary.runs[0]?.dir ?? '')).not.toContain('work');
+    expect(existsSync(join(calls()[0] ?? '', '../..')), LEAK).toBe(false);
+    expect(readdirSync(summary.runs[0]?.dir ?? ''), LEAK).not.toContain('work');
   });
 
   it('an unknown user breaks the run', async () => {

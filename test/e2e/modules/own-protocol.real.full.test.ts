@@ -1,6 +1,7 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { LEAK } from '../../../src/test-wait.ts';
 import { processesOf, runCli } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
 
@@ -72,7 +73,7 @@ describe('a system with its own protocol', () => {
     const { code, stdout } = await runCli(project, 'run', 'lines.yaml', '--seed', '1', '--reporter', 'json');
     const { runs } = JSON.parse(stdout) as { runs: { outcome: string; ops: { ok: number } }[] };
     expect([code, runs]).toMatchObject([0, [{ outcome: 'pass' }]]);
-    expect(processesOf(project)).toEqual([]);
+    expect(processesOf(project), LEAK).toEqual([]);
   });
 
   it('is shown with its own names for roles and epochs', async () => {

@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { LEAK } from '../../../src/test-wait.ts';
 import { processesOf } from '../support/test-cli.ts';
 import { makeInstalledProject, repository } from '../support/test-own-project.ts';
 import { get, startServer } from '../support/test-server.ts';
@@ -45,7 +46,7 @@ it('a module’s system, workload, checker and fault work in run, list, check an
     state: 'in-force',
     effect: { answers: { n2: { isFull: true } } },
   });
-  expect(processesOf(project)).toEqual([]);
+  expect(processesOf(project), LEAK).toEqual([]);
   const history = readFileSync(join(correct?.dir ?? '', 'history.jsonl'), 'utf8');
   expect(history).toContain('"f":"waiting"');
   expect(readdirSync(correct?.dir ?? '')).toContain('report.html');

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LEAK } from '../../../src/test-wait.ts';
 import { processesOf, runBuilt, runCli } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
 
@@ -107,7 +108,7 @@ describe('a run of an own system', () => {
     correctRun = runs[0]?.dir ?? '';
     const plan = JSON.parse(readFileSync(join(correctRun, 'plan.json'), 'utf8')) as { system: object };
     expect(plan.system).toMatchObject({ name: 'example', from: './faultline/system.mjs', traced: false });
-    expect(processesOf(project)).toEqual([]);
+    expect(processesOf(project), LEAK).toEqual([]);
   });
 
   it('can be checked, reported and merged without its module, but not repeated', async () => {
@@ -178,7 +179,7 @@ describe('a run of an own system', () => {
     expect(stdout).toMatch(
       /module made a mistake: while the client of \.\/unheard\.mjs was running, .*nobody hears this.*unheard\.mjs:\d+:\d+/,
     );
-    expect(processesOf(project)).toEqual([]);
+    expect(processesOf(project), LEAK).toEqual([]);
   });
 });
 

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { LEAK, untilGone } from '../../../src/test-wait.ts';
 import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
 import { stateOf } from '../support/test-leftovers.ts';
 import { type ProgramSystem, writeProgramSystem } from './test-program-client.ts';
@@ -85,7 +86,7 @@ it.each<[string, ProgramSystem, RegExp]>([
   const { reason } = JSON.parse(readOfRun('verdict.json'));
   expect(reason).toMatch(expected);
   expect(output).toContain('last words');
-  expect(processesOf(folder.path)).toEqual([]);
+  expect(processesOf(folder.path), LEAK).toEqual([]);
 });
 
 it('a program that is not ready in time breaks the run, and is killed', async () => {
@@ -93,7 +94,7 @@ it('a program that is not ready in time breaks the run, and is killed', async ()
   const { code, output } = await run('silent', { atStart }, { readyTimeout: '3s' });
   expect(code, output).toBe(255);
   expect(output).toContain('did not print {"ready":true} within 3 s (`readyTimeout`)');
-  expect(stateOf(Number(readLog().split('\n')[1]))).toBeUndefined();
+  expect(stateOf(Number(readLog().split('\n')[1])), LEAK).toBeUndefined();
 });
 
 it('a missing program breaks the run', async () => {
@@ -127,7 +128,7 @@ it('the guard ends the program and its children after a kill of the harness', as
   expect(living()).toEqual(pids);
   child.kill('SIGKILL');
   await ended;
-  await until('the end of its processes', () => living().length === 0);
+  await untilGone('its processes', () => living().length === 0);
 });
 
 it('doctor names a program that fails, and goes no further', async () => {

@@ -1,6 +1,7 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { LEAK } from '../../../src/test-wait.ts';
 import { runCli, startCli, until } from '../support/test-cli.ts';
 import { listeningSockets, stillListening } from '../support/test-leftovers.ts';
 import { storeRun, violationText } from '../support/test-runs-folder.ts';
@@ -88,7 +89,7 @@ describe('faultline serve', () => {
     await until('the view', () => events.last() !== undefined);
     const { code, stderr } = await other.interrupt();
     expect([code, stderr]).toEqual([0, 'faultline: serving results, to this machine only; Ctrl-C ends it\n']);
-    expect(stillListening(sockets)).toEqual([]);
+    expect(stillListening(sockets), LEAK).toEqual([]);
     expect(readdirSync(dir, { recursive: true }).sort()).toEqual(before);
     await events.ended;
   });
