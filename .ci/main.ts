@@ -6,6 +6,8 @@ import { execa } from 'execa';
 import { runStage, type Stage, type StageResult } from './stage.ts';
 
 const SEED_MAX = 1_000_000;
+/** Its folder in test/releases has the sample of its commands. */
+const LAST_RELEASE = 'ccb0873b';
 
 const isFull = process.argv.includes('--full');
 const seed = isFull ? (process.env['FUZZ_SEED'] ?? String(randomInt(2, SEED_MAX))) : '1';
@@ -27,17 +29,24 @@ printSummary(await runStages());
 
 async function runStages(): Promise<StageResult[]> {
   for (const script of ['lint', 'types', 'unused']) {
-    const { failed } = await execa('npm', ['run', script], { stdio: 'inherit', reject: false });
-    if (failed) return [{ passed: 0, failed: 1, notes: [`npm run ${script} failed`] }];
+    const result = await runCheck(script);
+    if (result.failed > 0) return [result];
   }
   const results: StageResult[] = [];
   for (const stage of isFull ? [...gateStages, ...fullStages] : gateStages) {
-    const result = await runStage(stage, { root: process.cwd(), resultsFolder, output: 'inherit' });
+    const result = await runStage(stage, { root: process.cwd(), resultsFolder, output: 'inherit', isStrict: isFull });
     results.push(result);
     // Somebody waits for the gate's answer. The full tier goes on, to show every failure.
-    if (result.failed > 0 && !isFull) break;
+    if (result.failed > 0 && !isFull) return results;
   }
-  return results;
+  return [...results, await runCheck('compat', '--', LAST_RELEASE, ...(isFull ? [] : ['--sample']))];
+}
+
+/** A script that runs no tests of Vitest. It counts only if it fails. */
+async function runCheck(...args: string[]): Promise<StageResult> {
+  const { failed, durationMs } = await execa('npm', ['run', ...args], { stdio: 'inherit', reject: false });
+  const ending = failed ? 'failed' : `took ${Math.round(durationMs / 1000)} s`;
+  return { passed: 0, failed: failed ? 1 : 0, notes: [`npm run ${args.join(' ')} ${ending}`], repeated: [] };
 }
 
 function printSummary(results: readonly StageResult[]): void {
@@ -46,6 +55,7 @@ function printSummary(results: readonly StageResult[]): void {
   console.log();
   for (const note of results.flatMap(({ notes }) => notes)) console.log(note);
   if (isFull) console.log(`The same random tests again: FUZZ_SEED=${seed} .ci/run --full`);
+  for (const file of results.flatMap(({ repeated }) => repeated)) console.log(`Passed only when repeated: ${file}`);
   console.log(`${passed} passed, ${failed} failed`);
   process.exitCode = failed === 0 ? 0 : 1;
 }

@@ -14,7 +14,7 @@ permissions:
 jobs:
   tests:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ inputs.full && 180 || 45 }}
+    timeout-minutes: ${{ inputs.full && 240 || 45 }}
     # The tests expect the servers of Debian 12. They make namespaces, mount FUSE disks and loop files, and need an init that reaps orphans.
     container:
       image: node:20-bookworm
@@ -23,6 +23,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+          fetch-depth: 0 # The full tier builds the last release from its commit.
       - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -1,0 +1,116 @@
+/**
+ * Runs each recorded command on the new build. Real processes and drawn seeds make results vary, so a result that differs from the recorded
+ * one counts only if it does so in each repeat, while the release keeps its own.
+ */
+import { availableParallelism } from 'node:os';
+import pMap from 'p-map';
+import type { Command, RecordedCommand, Recording, Result } from './command.ts';
+import { lostFields } from './json-fields.ts';
+import type { Build } from './release.ts';
+import { type Replayed, replay } from './replay.ts';
+
+const REPEATS = 2;
+/** Many commands may lose the same field. Only the quickest ones are repeated. */
+const WITNESSES_MAX = 3;
+
+export interface ChangedExitCode {
+  readonly kind: 'exit-code';
+  readonly command: Command;
+  readonly from: Result['exitCode'];
+  readonly to: Result['exitCode'];
+  readonly output: string;
+}
+
+export interface LostField {
+  readonly kind: 'field';
+  readonly command: Command;
+  readonly field: string;
+}
+
+export type CommandDifference = ChangedExitCode | LostField;
+
+export interface Comparison {
+  readonly differences: readonly CommandDifference[];
+  /** Commands that had another exit code, but not in each repeat, or on the release too. */
+  readonly unsteady: readonly ChangedExitCode[];
+}
+
+export interface ComparedBuilds {
+  /** Without it, only the new build repeats a command. */
+  readonly release?: Build;
+  readonly next: Build;
+}
+
+export interface CompareOptions extends ComparedBuilds {
+  /** Whether the list of differences has this one. Losing a field in a listed command does not excuse losing it in another. */
+  isListed(difference: CommandDifference): boolean;
+  onProgress?(done: number, total: number): void;
+}
+
+interface Suspect<Difference> {
+  readonly recorded: RecordedCommand;
+  readonly difference: Difference;
+}
+
+export async function compareCommands(recording: Recording, options: CompareOptions): Promise<Comparison> {
+  const concurrency = availableParallelism();
+  const { exitCodes, fields } = await findSuspects(recording, options, concurrency);
+  const isSteady = repeater(recording, options);
+  const differences: CommandDifference[] = [];
+  const unsteady: ChangedExitCode[] = [];
+
+  const confirmExitCode = async ({ recorded, difference }: Suspect<ChangedExitCode>): Promise<void> => {
+    const counts = await isSteady(recorded, ({ exitCode }) => exitCode === difference.from);
+    (counts ? differences : unsteady).push(difference);
+  };
+  const confirmField = async (suspects: readonly Suspect<LostField>[]): Promise<void> => {
+    const quickest = suspects.toSorted((a, b) => a.recorded.durationMs - b.recorded.durationMs).slice(0, WITNESSES_MAX);
+    for (const { recorded, difference } of quickest)
+      if (await isSteady(recorded, (result) => result.fields.includes(difference.field))) return void differences.push(difference);
+  };
+  await pMap(exitCodes, confirmExitCode, { concurrency });
+  await pMap(fields.values(), confirmField, { concurrency });
+  return { differences, unsteady };
+}
+
+async function findSuspects(recording: Recording, { next, isListed, onProgress }: CompareOptions, concurrency: number) {
+  const exitCodes: Suspect<ChangedExitCode>[] = [];
+  const fields = new Map<string, Suspect<LostField>[]>();
+  let doneCount = 0;
+  const runOnce = async (recorded: RecordedCommand): Promise<void> => {
+    const { command, result } = recorded;
+    const { exitCode, output, fields: fieldsNow } = await replay(recorded, recording, next);
+    doneCount += 1;
+    onProgress?.(doneCount, recording.commands.length);
+    if (exitCode !== result.exitCode) {
+      exitCodes.push({ recorded, difference: { kind: 'exit-code', command, from: result.exitCode, to: exitCode, output } });
+      return;
+    }
+    for (const field of lostFields(result.fields, fieldsNow)) {
+      const difference: LostField = { kind: 'field', command, field };
+      const group = `${isListed(difference)} ${field}`;
+      fields.set(group, [...(fields.get(group) ?? []), { recorded, difference }]);
+    }
+  };
+  await pMap(recording.commands, runOnce, { concurrency });
+  return { exitCodes, fields };
+}
+
+/** The returned function says whether each repeat on the release has a property, and none on the new build. It makes each repeat once. */
+function repeater(recording: Recording, { release, next }: ComparedBuilds) {
+  const made = new Map<RecordedCommand, Map<string, Promise<Replayed>>>();
+  const repeat = (recorded: RecordedCommand, build: Build, round: number): Promise<Replayed> => {
+    const repeats = made.get(recorded) ?? new Map<string, Promise<Replayed>>();
+    const name = `${build.tree} ${round}`;
+    const result = repeats.get(name) ?? replay(recorded, recording, build);
+    made.set(recorded, repeats.set(name, result));
+    return result;
+  };
+  return async (recorded: RecordedCommand, isAsReleased: (result: Result) => boolean): Promise<boolean> => {
+    for (let round = 0; round < REPEATS; round++) {
+      if (release !== undefined && !isAsReleased(await repeat(recorded, release, round))) return false;
+      if (isAsReleased(await repeat(recorded, next, round))) return false;
+    }
+    return true;
+  };
+}

@@ -1,0 +1,61 @@
+/** The fields that a script can read from a command: those of the JSON that it prints, and of the JSON files that it writes. */
+import { lstatSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { pathsBelow } from './inputs.ts';
+
+/** Call this before a command begins. The returned function takes the command's standard output, and gives the sorted fields. */
+export function watchJson(root: string, folders: readonly string[]): (stdout: string) => string[] {
+  const before = jsonFiles(root, folders);
+  return (stdout) => {
+    const written = [...jsonFiles(root, folders)].filter(([file, modifiedAt]) => before.get(file) !== modifiedAt);
+    const ofFiles = written.flatMap(([file]) => fieldsOfDocument(documentName(file), readFileSync(file, 'utf8')));
+    return [...new Set([...fieldsOfDocument('standard output', stdout), ...ofFiles])].sort();
+  };
+}
+
+/** Each file with the time of its last change. The data of nodes is the system's, and not ours. */
+function jsonFiles(root: string, folders: readonly string[]): Map<string, number> {
+  const files = new Map<string, number>();
+  for (const path of folders.flatMap((folder) => pathsBelow(root, folder))) {
+    const stats = path.endsWith('.json') && !path.includes('/data/') ? lstatSync(join(root, path), { throwIfNoEntry: false }) : undefined;
+    if (stats?.isFile() === true) files.set(join(root, path), stats.mtimeMs);
+  }
+  return files;
+}
+
+/** The name of a campaign's file begins with its time. */
+function documentName(file: string): string {
+  return basename(file).split('.').slice(-2).join('.');
+}
+
+export function fieldsOfDocument(name: string, text: string): string[] {
+  let document: unknown;
+  try {
+    document = JSON.parse(text);
+  } catch {
+    return [];
+  }
+  const paths = new Set<string>();
+  addPaths(document, '', paths);
+  return [...paths].map((path) => `${name}: ${path}`);
+}
+
+/** All items of a list share one path. */
+function addPaths(value: unknown, path: string, paths: Set<string>): void {
+  if (Array.isArray(value)) {
+    for (const item of value) addPaths(item, `${path}[]`, paths);
+  } else if (typeof value === 'object' && value !== null) {
+    for (const [key, member] of Object.entries(value)) {
+      const memberPath = path === '' ? key : `${path}.${key}`;
+      paths.add(memberPath);
+      addPaths(member, memberPath, paths);
+    }
+  }
+}
+
+/** The fields of `before` that `after` lacks. A lost field stands for all fields within it. */
+export function lostFields(before: readonly string[], after: readonly string[]): string[] {
+  const kept = new Set(after);
+  const lost = before.filter((field) => !kept.has(field));
+  return lost.filter((field) => !lost.some((outer) => field.startsWith(`${outer}.`) || field.startsWith(`${outer}[]`)));
+}

@@ -1,0 +1,129 @@
+/**
+ * Runs inside a release's programs while its tests run, and saves each command with its inputs and its result. `release.ts` puts the call
+ * into the release's source. A command that cannot be saved is left out, and runs as it would without the recorder.
+ */
+import { randomUUID } from 'node:crypto';
+import { readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Command, type Places, type ProgramName, type RecordedCommand, withPlaceholders } from './command.ts';
+import { saveInputs } from './inputs.ts';
+import { watchJson } from './json-fields.ts';
+
+/** Its value is the file with the `RecorderSettings`. */
+export const SETTINGS_VARIABLE = 'FAULTLINE_COMPAT_SETTINGS';
+/** Its value is the current test. Without it, nothing is recorded. */
+export const SOURCE_VARIABLE = 'FAULTLINE_COMPAT_SOURCE';
+
+export interface RecorderSettings {
+  readonly places: Places;
+  readonly commandsFolder: string;
+  readonly contentsFolder: string;
+  /** The variables and the namespaces with which the tests began. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly namespaces: string;
+}
+
+interface Output {
+  write(text: string): unknown;
+}
+
+/** Returns the function to call with the command's exit code. */
+export function beginRecording(program: ProgramName, args: readonly string[], output: Output): (exitCode: number) => void {
+  const source = process.env[SOURCE_VARIABLE];
+  if (source === undefined) return () => {};
+  // The program may start itself again, which is no further command.
+  delete process.env[SOURCE_VARIABLE];
+  const save = attempt(() => saveBeginning(source, program, args));
+  const watched = watchProcess(output);
+  return (exitCode) => {
+    process.env[SOURCE_VARIABLE] = source;
+    const { stdout, wasSignalled } = watched.end();
+    if (!wasSignalled) attempt(() => save?.(exitCode, stdout));
+  };
+}
+
+/** Files vanish while another command works in the same folder, and some tests run as a user who cannot write the recording. */
+function attempt<Value>(action: () => Value): Value | undefined {
+  try {
+    return action();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    return undefined;
+  }
+}
+
+function saveBeginning(
+  source: string,
+  program: ProgramName,
+  args: readonly string[],
+): ((exitCode: number, stdout: string) => void) | undefined {
+  const settings: RecorderSettings = JSON.parse(readFileSync(process.env[SETTINGS_VARIABLE] ?? '', 'utf8'));
+  const { places } = settings;
+  if (needsItsTest(args, settings)) return undefined;
+  const env = changedVariables(settings);
+  const folders = foldersNamedIn([process.cwd(), ...args, ...Object.values(env)], places.tmp);
+  const inputs = saveInputs(folders, places, settings.contentsFolder);
+  if (inputs === undefined) return undefined;
+  const portable = (text: string): string => withPlaceholders(text, places);
+  const command: Command = {
+    source,
+    program,
+    args: args.map(portable),
+    cwd: portable(process.cwd()),
+    env: Object.fromEntries(Object.entries(env).map(([name, value]) => [name, portable(value)])),
+    inputs,
+  };
+  const fieldsAfter = watchJson(places.tmp, folders);
+  const startedAtMs = performance.now();
+  return (exitCode, stdout) => {
+    const durationMs = Math.round(performance.now() - startedAtMs);
+    const recorded: RecordedCommand = { command, result: { exitCode, fields: fieldsAfter(stdout) }, durationMs };
+    writeFileSync(join(settings.commandsFolder, `${randomUUID()}.json`), JSON.stringify(recorded));
+  };
+}
+
+/** Without its test, such a command would aim at hosts and ports that are gone, or that belong to somebody else. */
+function needsItsTest(args: readonly string[], settings: RecorderSettings): boolean {
+  const namesHosts = args.some((arg) => arg.startsWith('--attach') || /(localhost|\d+\.\d+\.\d+\.\d+):\d+/.test(arg));
+  return namesHosts || ownNamespaces() !== settings.namespaces;
+}
+
+export function ownNamespaces(): string {
+  return ['net', 'mnt', 'user'].map((kind) => attempt(() => readlinkSync(`/proc/self/ns/${kind}`))).join(' ');
+}
+
+function changedVariables(settings: RecorderSettings): Record<string, string> {
+  const changed: Record<string, string> = {};
+  for (const [name, value] of Object.entries(process.env))
+    if (value !== undefined && value !== settings.env[name] && !name.startsWith('VITEST')) changed[name] = value;
+  return changed;
+}
+
+/** The names of the folders directly in `tmp` that these texts mention. */
+function foldersNamedIn(texts: readonly string[], tmp: string): string[] {
+  const paths = texts.flatMap((text) => text.split(`${tmp}/`).slice(1));
+  return [...new Set(paths.map((path) => path.replace(/[/:,].*/s, '')))].filter((name) => name !== '');
+}
+
+/** A listener for signals would keep them from ending the process, so this watches the calls of the program's own listeners. */
+function watchProcess(output: Output): { end(): { readonly stdout: string; readonly wasSignalled: boolean } } {
+  const { write } = output;
+  const { emit } = process;
+  let stdout = '';
+  let wasSignalled = false;
+  output.write = (text) => {
+    stdout += text;
+    return write.call(output, text);
+  };
+  process.emit = ((event: string, ...values: unknown[]) => {
+    wasSignalled ||= ['SIGINT', 'SIGTERM', 'SIGHUP'].includes(event);
+    return Reflect.apply(emit, process, [event, ...values]);
+  }) as typeof process.emit;
+  return {
+    end() {
+      output.write = write;
+      process.emit = emit;
+      return { stdout, wasSignalled };
+    },
+  };
+}

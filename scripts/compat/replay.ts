@@ -1,0 +1,68 @@
+/** Runs a recorded command on a build, in a new temporary folder. */
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { programs, type RecordedCommand, type Recording, type Result, withPlaces } from './command.ts';
+import { restoreInputs } from './inputs.ts';
+import { watchJson } from './json-fields.ts';
+import type { Build } from './release.ts';
+
+/** These only end a hang: a command may take this many times as long as on the release, and this much more. */
+const SLOWDOWN_MAX = 5;
+const EXTRA_MS_MAX = 120_000;
+
+export interface Replayed extends Result {
+  /** What the command has printed, on both streams. */
+  readonly output: string;
+}
+
+export function replay({ command, durationMs }: RecordedCommand, recording: Recording, build: Build): Promise<Replayed> {
+  return inTemporaryFolder(async (tmp) => {
+    const places = { tmp, tree: build.tree, path: process.env['PATH'] ?? '', node: process.execPath };
+    const placed = (text: string): string => withPlaces(text, places);
+    restoreInputs(command.inputs, recording.contentOf, places, build.checkout);
+    const folders = command.inputs.map(({ path }) => path).filter((path) => !path.includes('/'));
+    const fieldsAfter = watchJson(tmp, folders);
+    const variables = Object.entries(command.env).map(([name, value]) => [name, placed(value)]);
+    const args = [join(build.checkout, programs[command.program]), ...command.args.map(placed)];
+    const { exitCode, timedOut, stdout, all } = await execa(process.execPath, args, {
+      cwd: placed(command.cwd),
+      env: { ...commandEnv(), TMPDIR: tmp, ...Object.fromEntries(variables) },
+      stdin: 'ignore',
+      all: true,
+      timeout: SLOWDOWN_MAX * durationMs + EXTRA_MS_MAX,
+      reject: false,
+    });
+    return { exitCode: timedOut || exitCode === undefined ? 'none' : exitCode, fields: fieldsAfter(stdout), output: all };
+  });
+}
+
+/** The commands must not notice a CI job around them. Without extra certificates, Node starts much faster. */
+export function commandEnv(): Record<string, string | undefined> {
+  return { ...process.env, CI: '', GITHUB_ACTIONS: '', GITLAB_CI: '', BUILDKITE: '', NO_COLOR: '1', NODE_EXTRA_CA_CERTS: undefined };
+}
+
+const temporaryFolders = new Set<string>();
+
+process.on('exit', () => {
+  for (const folder of temporaryFolders) removeFolder(folder);
+});
+
+/** Nodes may run as another user, who must be able to enter the folder. */
+export async function inTemporaryFolder<Value>(use: (folder: string) => Promise<Value>): Promise<Value> {
+  const folder = mkdtempSync(join(tmpdir(), 'compat-'));
+  temporaryFolders.add(folder);
+  chmodSync(folder, 0o1777);
+  try {
+    return await use(folder);
+  } finally {
+    removeFolder(folder);
+  }
+}
+
+/** The guard of a run that was ended may still be writing its logs. */
+function removeFolder(folder: string): void {
+  temporaryFolders.delete(folder);
+  rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
+}
