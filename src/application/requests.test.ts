@@ -1,5 +1,7 @@
+import type { ServerResponse } from 'node:http';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { drawUnit } from '../core/index.ts';
 import { CallFailure } from './calls.ts';
 import { Cookies } from './requests.ts';
 import { serveAction } from './test-http.ts';
@@ -126,7 +128,10 @@ it.each([
   ['{"room":1}', ok],
   ['{"room":2}', { error: 'unexpected' }],
   ['{}', { error: 'unexpected' }],
-])('demands the expected value in the body %s of a repeat', async (body, result) => {
+  ['{"booked":"before"}', ok],
+  ['booked before', ok],
+  ['{"booked":"before","room":2}', { error: 'unexpected' }],
+])('demands the expected value or a note in the body %s of a repeat', async (body, result) => {
   let count = 0;
   const act = await serveAction({ request: 'POST /', retry: 2, expect: { status: 201, '$.room': 1 } }, (_, response) => {
     count += 1;
@@ -135,6 +140,30 @@ it.each([
   });
   await act();
   expect(await act()).toMatchObject(result);
+});
+
+type Reply = [status: number, body: object];
+const note: Reply = [200, { state: 'known' }];
+
+it.each<[string, Reply, Reply, object]>([
+  ['a note, and then the result', note, [201, { room: 1 }], ok],
+  ['a note, and then a wrong result', note, [201, { room: 2 }], { error: 'unexpected' }],
+  ['only notes', note, note, { error: 'unexpected' }],
+  ['a note with the status of a result', [201, note[1]], [201, { room: 1 }], { error: 'unexpected' }],
+  ['a part of the result', [200, { number: 9, state: 'new' }], [201, { room: 1 }], { error: 'unexpected' }],
+])('judges two open attempts that get %s', async (_, early, late, result) => {
+  const overlapping = Array.from({ length: 50 }, (_, id) => id).find((id) => drawUnit(id, 'overlap', 0) < 0.25) ?? 0;
+  const open: ServerResponse[] = [];
+  const reply = (response: ServerResponse | undefined, [status, body]: Reply) => response?.writeHead(status).end(JSON.stringify(body));
+  const act = await serveAction({ request: 'POST /{id}', retry: 1, expect: { '$.room': 1 } }, ({ url }, response) => {
+    if (url !== `/${overlapping}`) return reply(response, [201, { room: 1, state: 'new', number: url }]);
+    if (open.push(response) < 2) return undefined;
+    reply(response, early);
+    return setTimeout(() => reply(open[0], late), 20);
+  });
+  await act({ id: 100 });
+  await act({ id: 101 });
+  expect(await act({ id: overlapping })).toMatchObject(result);
 });
 
 it.each([

@@ -18,7 +18,8 @@ import type { Path } from '../suite/index.ts';
 import type { ActionDefinition, CallValues, StepDefinition } from '../system/index.ts';
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
-import { fillPath } from './paths.ts';
+import { fillPath, matchesOf } from './paths.ts';
+import { Results } from './results.ts';
 import { isSameLocation, type Origin, resolveLink, utf8ByteString } from './requests.ts';
 import { expectedLocationOf, isLocation, linkPath, onlyMatchOf, type Session, showAnswer } from './sessions.ts';
 import { fill, fillJson, namesIn } from './templates.ts';
@@ -46,6 +47,7 @@ export interface ActionContext {
 interface SeenAnswers {
   shape?: string;
   readonly variants: Variants;
+  readonly results: Results;
 }
 
 /** One entry of `expect`. `path` is its place in the description. */
@@ -79,6 +81,10 @@ export class ActionCall {
   readonly #origins: Record<string, Origin> = {};
   /** The steps that were sent more than once before they were acknowledged. */
   readonly #repeated = new Set<StepDefinition>();
+  /** For each step with `retry`: the answers to its attempts, or undefined for one that has failed. */
+  readonly #answers = new Map<StepDefinition, Promise<Answer | undefined>[]>();
+  /** The answer that stands for a result which was lost, or is still on its way. */
+  #acceptedNote: Answer | undefined;
   #mayHaveEffect = false;
   /** Whether a safe request has carried the id. HTTP does not prevent a service from storing it (RFC 9110, 9.2.1). */
   #mayHaveStoredId = false;
@@ -97,7 +103,8 @@ export class ActionCall {
     for (const [i, step] of actionSteps(action).entries()) {
       const at = ['actions', this.#name, ...(action.steps === undefined ? [] : ['steps', i])];
       const session = this.#context.sessionOf(step.service ?? action.service);
-      const answer = await this.#attempts(step, i, session).catch((error: unknown) => Promise.reject(this.#ofAction(error)));
+      const earliest = await this.#attempts(step, i, session).catch((error: unknown) => Promise.reject(this.#ofAction(error)));
+      const answer = this.#isNote(step, earliest) ? await this.#awaitResult(step, earliest) : earliest;
       this.#noteCarriedOut(step);
       this.isWritten =
         this.#mayHaveEffect &&
@@ -139,7 +146,7 @@ export class ActionCall {
   }
 
   #seenOf(step: StepDefinition): SeenAnswers {
-    return getOrInsert(this.#context.seenAnswers, step, () => ({ variants: new Variants() }));
+    return getOrInsert(this.#context.seenAnswers, step, () => ({ variants: new Variants(), results: new Results() }));
   }
 
   #noteRedirect(step: StepDefinition, { status = 0, headers, path }: Answer): void {
@@ -196,12 +203,35 @@ export class ActionCall {
             reject(error);
           }
         };
-        this.#attempt(step, session, this.#nodeFor(session, index, number)).then(acknowledged, failed);
+        const attempt = this.#attempt(step, session, this.#nodeFor(session, index, number));
+        attempt.then(acknowledged, failed);
+        getOrInsert(this.#answers, step, () => []).push(attempt.catch(() => undefined));
         const overlaps = number === 0 && drawUnit(id, 'overlap', index) < OVERLAP_SHARE;
         clock.timer(overlaps ? drawInteger(...OVERLAP_MS, id, 'gap', index) : UNANSWERED_MS, () => send(number + 1));
       };
       send(0);
     });
+  }
+
+  /** Whether the answer to a repeated step says something like "already done", in place of the result that `expect` describes. */
+  #isNote(step: StepDefinition, answer: Answer): boolean {
+    if (!this.#repeated.has(step) || !this.#seenOf(step).results.isUnlike(answer)) return false;
+    return this.#expectedMatches(step, answer).some((matches) => matches.length === 0);
+  }
+
+  /** For each path of `expect`: what it finds in the body. */
+  #expectedMatches({ expect = {} }: StepDefinition, { json }: Answer): (readonly Json[])[] {
+    const paths = Object.keys(expect).filter((source) => source.startsWith('$'));
+    return paths.map((source) => matchesOf(json, fillPath(source, this.#values)));
+  }
+
+  /** The attempt that did the work has the result, and is judged if it is answered soon. If all get a note, the result is missing. */
+  async #awaitResult(step: StepDefinition, note: Answer): Promise<Answer> {
+    const timeout = new Promise<undefined>((resolve) => this.#context.clock.timer(UNANSWERED_MS, () => resolve(undefined)));
+    const answers = await Promise.all((this.#answers.get(step) ?? []).map((answer) => Promise.race([answer, timeout])));
+    const result = answers.find((answer) => answer !== undefined && !this.#isNote(step, answer));
+    if (result === undefined && answers.includes(undefined)) this.#acceptedNote = note;
+    return result ?? note;
   }
 
   /** The first attempt goes to the action's node if the step is for its service. Any other goes to any replica. */
@@ -256,6 +286,8 @@ export class ActionCall {
       if (source === 'status') this.#expectStatus(step, answer, path);
       else this.#expectValue(step, answer, session, { source, path, expected: fillJson(template, this.#values) });
     }
+    const isResult = step.retry !== undefined && this.#expectedMatches(step, answer).every((matches) => matches.length > 0);
+    if (isResult) this.#seenOf(step).results.add(answer);
   }
 
   #expectStatus(step: StepDefinition, { status }: Answer, path: Path): void {
@@ -283,8 +315,9 @@ export class ActionCall {
       mistakes.worked(withStatus);
     } else {
       this.#demandWorked(path, `${found === undefined ? '' : 'exactly one match of '}${source}, got ${showAnswer(answer.json)}`);
-      // Our own repeat may get another status, like a 204, that never comes with a body or this header. A body must have the value.
-      const isAbsent = !isPath || answer.isEmpty === true;
+      // Our own repeat may get another status, like a 204, that never comes with a body or this header. Any body but a note needs the value.
+      const isLeftOutOfNote = isPath && answer === this.#acceptedNote && matchesOf(answer.json, filled).length === 0;
+      const isAbsent = !isPath || answer.isEmpty === true || isLeftOutOfNote;
       if (isAbsent && this.#repeated.has(step) && !mistakes.hasWorked(withStatus)) return;
     }
     if ([found, onlyMatch].some((value) => value !== undefined && isExpected(value, expected))) return;
