@@ -97,7 +97,8 @@ function excuseMissing(invariant: InvariantPlan, queries: readonly Query[], tall
   let doubt = doubtAboutSessions(invariant, queries, record);
   if (slowness !== undefined && isTail(tally, queries)) doubt ??= { doubt: `${mayBeLate}. ${slowness}` };
   doubt ??= doubtAboutPage(invariant, queries, missing, record);
-  if (isAfterFaults && isTail(tally, queries) && findStandstill(invariant, record) === undefined) doubt ??= { doubt: mayBeLate };
+  const hasStopped = findStandstill(invariant, record) !== undefined || (invariant.isWhole === true && hasIgnoredControl(tally, queries));
+  if (isAfterFaults && isTail(tally, queries) && !hasStopped) doubt ??= { doubt: mayBeLate };
   if (doubt !== undefined) missing.clear();
 
   // A slow worker has lost only what it has passed over.
@@ -106,12 +107,26 @@ function excuseMissing(invariant: InvariantPlan, queries: readonly Query[], tall
   return doubt;
 }
 
+/**
+ * Whether the list lacked calls after the load, and the further calls of the control neither brought these out nor had an effect
+ * themselves. So the missing calls do not just wait for a batch to fill.
+ */
+function hasIgnoredControl({ missing, shown }: Tally, queries: readonly Query[]): boolean {
+  const isLater = isAfterControl(queries);
+  const calls = [...missing.keys()];
+  return calls.some(isLater) && !calls.every(isLater) && ![...shown.keys()].some(isLater);
+}
+
+function isAfterControl(queries: readonly Query[]): (call: Call) => boolean {
+  const controlIndex = queries.findLast(({ asked }) => asked?.control === 'after-faults')?.completion.index ?? 0;
+  return ({ invocation }) => invocation.index > controlIndex;
+}
+
 /** Whether just the newest calls are missing, and no answer has had them before the last ones. */
 function isTail({ missing, shown }: Tally, queries: readonly Query[]): boolean {
   // No call is open during a control, so the calls after it cannot overtake earlier ones by chance.
-  const controlIndex = queries.findLast(({ asked }) => asked?.control === 'after-faults')?.completion.index ?? 0;
-  const isAfterControl = ({ invocation }: Call): boolean => invocation.index > controlIndex;
-  if ([...shown.keys()].some(isAfterControl) && ![...missing.keys()].every(isAfterControl)) return false;
+  const isLater = isAfterControl(queries);
+  if ([...shown.keys()].some(isLater) && ![...missing.keys()].every(isLater)) return false;
   const hasVanished = [...missing.values()].some(({ query, shownBy }) => shownBy !== undefined && shownBy.node === query.node);
   return !hasVanished && areNewest([...missing.keys()].map(callId).map(Number), [...shown.keys()].map(callId));
 }

@@ -85,6 +85,10 @@ describe('a list that stops growing', () => {
     ['is a page whose holder is never restarted', { pageSize: 17 }, listed, calm, 2, /at 17 rows, and lacks \d+ calls\. It may be a page/],
     ['is full, and the service turns nobody down', { room: 50, whenFull: 202 }, listed, lateKill, 2, /may be a page.*`whole: true`/],
     ['is full, and declared whole', { room: 50, whenFull: 202 }, declared, lateKill, 1, /Lost write/],
+    ['is full without a fault', { room: 50, whenFull: 202 }, listed, calm, 2, /may be a page.*`whole: true`/],
+    ['is full without a fault, and declared whole', { room: 50, whenFull: 202 }, declared, calm, 1, /Lost write/],
+    ['is declared whole, and waits for a full batch', { fullBatch: 4 }, declared, calm, 2, /last \d calls, which may only be late/],
+    ['is declared whole, and waits for a timer', { everyMs: 90_000 }, declared, calm, 2, /may only be late.*before any fault/],
     ['is full, and has a filter', { room: 50, whenFull: 202 }, rated, calm, 2, /stopped growing at 50 rows.*`whole: true`/],
     [
       'is full, and has a filter that is declared whole',
