@@ -77,6 +77,11 @@ describe.skipIf(!hasProgram(debianPython))('Python', () => {
   const handler = (...body: string[]) => `def main():\n try: ask()\n except OSError:\n  ${body.join('\n  ')}\nmain()`;
   const guarded = (classes: string, body: string) =>
     `if __name__ == "__main__":\n try:\n# The service.\n  ask()\n\n except ${classes}:\n  ${body}\n  sys.exit(1)`;
+  const print = 'traceback.print_exc()';
+  const asking = (statement: string) => `import http.client, urllib.request\ndef ask(): ${statement}\n`;
+  const raising = (name: string) => `def ask(): raise ${name}("away")\n`;
+  const hidden = 'Fatal = (ValueError, OSError)\n';
+  const chained = 'def ask():\n try: int("")\n except ValueError: raise OSError("away")\n';
   const group = 'async def task(): ask()\nasync def main():\n async with asyncio.TaskGroup() as group: group.create_task(task())\n';
   const scripts: Script[] = [
     ['raises', 'ask()', 'certain'],
@@ -92,7 +97,29 @@ describe.skipIf(!hasProgram(debianPython))('Python', () => {
     ['raises, and a hook says more', 'atexit.register(print, "closing")\nask()', 'certain'],
     ['logs any error at the top level', guarded('Exception as error', 'logging.exception("giving up")'), undefined],
     ['prints its class there', guarded('(\n  ValueError,\n  OSError,\n )', 'traceback.print_exc()'), undefined],
-    ['prints a base class there, which the source does not show', guarded('EnvironmentError', 'traceback.print_exc()'), 'possible'],
+    ['prints another name of its class there', guarded('EnvironmentError', 'traceback.print_exc()'), undefined],
+    ['prints a built-in base class', raising('BrokenPipeError') + guarded('OSError', 'traceback.print_exc()'), undefined],
+    [
+      'prints a base class of the library',
+      asking('http.client.HTTPConnection("host:away")') + guarded('http.client.HTTPException', print),
+      undefined,
+    ],
+    ['prints a built-in base class of the library', asking('urllib.request.urlopen("away:")') + guarded('OSError', print), undefined],
+    ['prints its own base class', `class Gone(KeyError): pass\n${raising('Gone')}${guarded('LookupError', print)}`, undefined],
+    ['prints a base class that the source does not show', hidden + guarded('Fatal', print), 'possible'],
+    ['logs such a class with its own message', hidden + guarded('Fatal', 'logging.exception("gave up after %d s", 5)'), undefined],
+    ['logs it and its cause', `${hidden}${chained}${guarded('Fatal', 'logging.exception("gave up for good")')}`, undefined],
+    ['raises past a handler that would log', guarded('ValueError', 'logging.exception("bad setting")'), 'possible'],
+    [
+      'raises past a handler whose message others write',
+      `print("bad setting", flush=True)\n${guarded('ValueError', 'logging.exception("bad setting")')}`,
+      'possible',
+    ],
+    [
+      'raises past a class with a built-in name',
+      `class ConnectionError(Exception): pass\n${raising('BrokenPipeError')}${guarded('ConnectionError', 'pass')}`,
+      'certain',
+    ],
     ['raises past a handler that prints no traceback', guarded('ValueError', 'print("bad setting")'), 'certain'],
     ['raises past a handler for Ctrl-C', guarded('KeyboardInterrupt', 'traceback.print_exc()'), 'certain'],
     ['raises in a handler at the top level', guarded('Exception as error', 'logging.exception(error.code)'), 'certain'],
@@ -118,6 +145,8 @@ describe.skipIf(!hasProgram(debianPython))('Python', () => {
 
 describe.skipIf(!hasProgram('ruby'))('Ruby', () => {
   const head = 'def ask(text = "away") = raise(IOError, text)\n';
+  const guarded = (classes: string, first = '') =>
+    `begin\n  ask\nrescue ${classes} => error\n  ${first}\n  warn error.full_message\n  exit 1\nend`;
   const failedThread = 'thread = Thread.new { begin; ask; rescue; ask "again"; end }; Thread.pass while thread.alive?';
   const scripts: Script[] = [
     ['raises', 'ask', 'certain'],
@@ -132,6 +161,15 @@ describe.skipIf(!hasProgram('ruby'))('Ruby', () => {
     ['raises after a thread with a cause', `${failedThread}; ask`, 'certain'],
     ['outlives a thread with a cause', `${failedThread}; abort "giving up"`, undefined],
     ['prints the whole report', 'begin; ask; rescue => error; warn error.full_message; exit 1; end', 'possible'],
+    ['prints it in a clause for any error', guarded(''), undefined],
+    ['prints it in a clause for its class', guarded('ArgumentError, IOError'), undefined],
+    ['prints it in a method', `def work\n  ask\nrescue IOError => error\n  abort error.full_message\nend\nwork`, undefined],
+    ['prints it with its cause', `def ask = (Integer("") rescue raise Errno::EPIPE, "away")\n${guarded('SystemCallError')}`, undefined],
+    ['prints a base class', `def ask = raise(EOFError, "away")\n${guarded('IOError')}`, 'possible'],
+    ['prints it after its own message', `def ask = raise(EOFError, "away")\n${guarded('IOError', 'warn "gave up for good"')}`, undefined],
+    ['raises past such a clause', guarded('ArgumentError', 'warn "bad setting"'), 'possible'],
+    ['raises what a bare clause does not take', `def ask = raise(NotImplementedError, "away")\n${guarded('')}`, 'possible'],
+    ['raises in such a clause', guarded('', 'error.cause.code'), 'possible'],
   ];
   it.each(scripts.map(([what, source, expected]): Script => [what, head + source, expected]))('%s', expectOfScript('ruby', 'program.rb'));
 });

@@ -5,7 +5,8 @@
  */
 import { rubyError, TRACEBACK, withoutColors } from '../../core/index.ts';
 import type { UncaughtError } from '../cluster.ts';
-import { type Printer, printerOfBacktrace, printerOfTraceback, type ReadSource } from './error-handlers.ts';
+import { type Printer, printerOfBacktrace, printerOfTraceback } from './error-handlers.ts';
+import type { ReadSource } from './python-classes.ts';
 
 export interface LastOutput {
   readonly lines: readonly string[];
@@ -93,14 +94,26 @@ function findInJava(lines: readonly string[], exitCode: number): Report | undefi
  */
 function findInPython(lines: readonly string[], exitCode: number, readSource: ReadSource): Report | undefined {
   const at = lines.findLastIndex(beginsTraceback);
-  const [frame = '', statement = ''] = lines.slice(at + 1);
+  const frame = lines[at + 1] ?? '';
   const [, scope] = /^[ |]+File ".*", line \d+, in (<module>|_run_module_as_main)$/.exec(frame) ?? [];
   if (exitCode !== 1 || at < 0 || scope === undefined) return undefined;
   const end = endOfTraceback(lines, at);
   // Under `python -m`, no handler of the program is around these frames.
   if (scope !== '<module>') return { end };
-  const error = lines.slice(at + 1, end).find((line) => /^\S/.test(line)) ?? '';
-  return { end, ambiguousLine: frame, printer: printerOfTraceback(frame, statement, error, readSource) };
+  const traceback = { lines: lines.slice(at + 1, end), beside: linesBeside(lines, firstOfChain(lines, at), end) };
+  return { end, ambiguousLine: frame, printer: printerOfTraceback(traceback, readSource) };
+}
+
+/** The tracebacks of an error's causes come before its own, each with a sentence between two empty lines. */
+function firstOfChain(lines: readonly string[], at: number): number {
+  const isChained = /^(?:During handling of the above|The above exception was the direct cause)/.test(lines[at - 2] ?? '');
+  const earlier = isChained ? lines.slice(0, at).findLastIndex(beginsTraceback) : -1;
+  return earlier < 0 ? at : firstOfChain(lines, earlier);
+}
+
+/** Where a handler writes its own message: just before a report, or after it. */
+function linesBeside(lines: readonly string[], from: number, end: number): string[] {
+  return [...lines.slice(Math.max(0, from - 1), from), ...lines.slice(end)];
 }
 
 /** The tracebacks of the members of an exception group are indented further. */
@@ -130,7 +143,16 @@ function findInRuby(lines: readonly string[], exitCode: number, readSource: Read
   if (at < 0) return undefined;
   // The frames follow a message of any number of lines.
   const end = endOfDetails(lines, Math.max(at, lastFrame) + 1);
-  return { end, ambiguousLine: lines[at], printer: printerOfBacktrace(lines.slice(at, end), readSource) };
+  const from = firstOfCauses(lines, at);
+  const backtrace = { lines: lines.slice(from, end), beside: linesBeside(lines, from, end) };
+  return { end, ambiguousLine: lines[at], printer: printerOfBacktrace(backtrace, readSource) };
+}
+
+/** Ruby writes the cause of an error directly after its frames. */
+function firstOfCauses(lines: readonly string[], at: number): number {
+  const earlier = lines.slice(0, at).findLastIndex((line) => rubyError.test(line));
+  const isCause = earlier >= 0 && (earlier === at - 1 || lines[at - 1]?.startsWith('\t') === true);
+  return isCause ? firstOfCauses(lines, earlier) : at;
 }
 
 const rubyThread = /^#<Thread:.* terminated with exception \(report_on_exception is true\):$/;

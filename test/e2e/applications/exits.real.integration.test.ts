@@ -58,7 +58,7 @@ async function run(ending: string) {
 
 describe.skipIf(!hasProgram(debianPython))('a worker whose store stays away', () => {
   it('passes if it logs the error, and exits', async () => {
-    const verdict = await run('def main():\n try: watch()\n except OSError:\n  traceback.print_exc()\n  sys.exit(1)\nmain()');
+    const verdict = await run('try: watch()\nexcept OSError:\n traceback.print_exc()\n sys.exit(1)');
     expect(verdict).toMatchObject({ outcome: 'pass', note: expect.stringContaining('watcher-1 exited with code 1') });
   });
 
@@ -67,7 +67,7 @@ describe.skipIf(!hasProgram(debianPython))('a worker whose store stays away', ()
   });
 
   it('is not judged if the log allows both readings', async () => {
-    const verdict = await run('try: watch()\nexcept OSError:\n traceback.print_exc()\n sys.exit("giving up")');
+    const verdict = await run('Fatal = OSError\ntry: watch()\nexcept Fatal:\n traceback.print_exc()\n sys.exit(1)');
     const reason = expect.stringMatching(/`restart: on-failure`.*`logPatterns`/);
     expect(verdict).toMatchObject({ outcome: 'inconclusive', checkers: { crashes: { verdict: 'unknown', reason } } });
   });
