@@ -19,8 +19,8 @@ import type { ActionDefinition, CallValues, StepDefinition } from '../system/ind
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
 import { fillPath, matchesOf } from './paths.ts';
-import { Results } from './results.ts';
 import { isSameLocation, type Origin, resolveLink, utf8ByteString } from './requests.ts';
+import { Results } from './results.ts';
 import { expectedLocationOf, isLocation, linkPath, onlyMatchOf, type Session, showAnswer } from './sessions.ts';
 import { fill, fillJson, namesIn } from './templates.ts';
 import { fieldsOfLocation, flattenFields, storableName, Variants } from './variants.ts';

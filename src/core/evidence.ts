@@ -42,6 +42,10 @@ export type CrashEvidence = {
   readonly lastLines: readonly string[];
   /** The index in the history at which it happened. */
   readonly event?: number;
+  /** The node itself, and those whose answers may depend on it. Absent if the record does not show that. */
+  readonly dependents?: readonly NodeId[];
+  /** The system must keep its data if this node dies: it is durable, or the run has killed the node too, and no other has crashed. */
+  readonly isTolerated?: true;
 };
 
 /** What a quorum of healthy nodes did not achieve in time, and the status of each node then. */

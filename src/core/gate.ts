@@ -37,6 +37,13 @@ export interface RunFigures {
     readonly cutShort: { readonly longestMs: Ms | null; readonly count: number };
     /** The run had background latency, during which earlier releases measured no recovery. */
     readonly isBesideLatency?: true;
+    /** Present if a known hang or crash delayed a complete recovery. The other fields leave that time out. */
+    readonly besideKnown?: {
+      /** The longest of these recoveries, with that time. */
+      readonly wholeMs: Ms;
+      /** The longest recovery without such a delay; null if there is none. */
+      readonly othersMs: Ms | null;
+    };
   };
   /** Null if no write was sent. Absent in runs of earlier releases. */
   readonly downtime?: Downtime | null;

@@ -1,8 +1,9 @@
 /** The order of findings: within one checker when the verdict is built, and across checkers in every output. */
-import { type CheckerResult, type Finding, isKnown, type Ms } from '../core/index.ts';
+import { type CheckerResult, type CrashEvidence, type Finding, isKnown, type Ms } from '../core/index.ts';
 import { askKind } from './kinds/index.ts';
 import { RANKS_OF_KINDS } from './kinds/kind.ts';
 import { blamedNode, wrongAnswerOf } from './kinds/linearizability.ts';
+import type { Call, WrongAnswer } from './kinds/parse-linearizability.ts';
 import { transactionsOf } from './kinds/transactions.ts';
 
 /** Rank of a finding whose rule has none. */
@@ -83,16 +84,42 @@ export function isSeenByClients(finding: Finding): boolean {
 
 /** Whether a crash of this run can explain the finding. What a dead node did not do may have been asked of it before the crash. */
 export function mayFollowCrash({ checker, finding }: ReportedFinding, results: Results): boolean {
-  const crashedAt = firstCrash(results);
-  if (checker === 'crashes' || crashedAt === undefined) return false;
-  return finding.about?.isLiveness === true || mayFollow(finding, crashedAt);
+  if (checker === 'crashes') return false;
+  return datedCrashes(results).some(
+    (crash) => finding.about?.isLiveness === true || (mayFollow(finding, crash.event) && isWithinReach(finding, crash)),
+  );
+}
+
+type DatedCrash = CrashEvidence & { readonly event: number };
+
+function datedCrashes({ crashes }: Results): DatedCrash[] {
+  return (crashes?.findings ?? [])
+    .filter((finding) => !isKnown(finding) && typeof finding.evidence?.['event'] === 'number')
+    .map(({ evidence }) => evidence as DatedCrash);
+}
+
+/**
+ * A crash does not explain a wrong answer of nodes that do not depend on the dead one. Nor does it explain wrong reads and writes of a
+ * system that must survive it. Findings about single operations may be about work that the dead node never did.
+ */
+function isWithinReach(finding: Finding, { dependents, isTolerated }: CrashEvidence): boolean {
+  const wrong = wrongAnswerOf(finding);
+  const cited = transactionsOf(finding);
+  const isAboutData = wrong?.isOwnRule === true || (cited !== undefined && cited.areOperations !== true);
+  if (isAboutData && isTolerated === true) return false;
+  const calls = cited?.transactions ?? (wrong === undefined ? [] : callsOfAnomaly(wrong));
+  return calls.length === 0 || calls.some(({ node }) => node === undefined || dependents?.includes(node) !== false);
+}
+
+/** The wrong answer, and the write that it contradicts. Empty if the evidence does not single out such a write. */
+function callsOfAnomaly({ answer, missed, wrote }: WrongAnswer): Call[] {
+  const write = missed ?? wrote;
+  return answer === undefined || write === undefined ? [] : [write, answer];
 }
 
 /** The index in the history at which the first node crashed; undefined if none did. */
-function firstCrash({ crashes }: Results): number | undefined {
-  const events = (crashes?.findings ?? [])
-    .filter((finding) => !isKnown(finding))
-    .flatMap(({ evidence }) => (typeof evidence?.['event'] === 'number' ? [evidence['event']] : []));
+function firstCrash(results: Results): number | undefined {
+  const events = datedCrashes(results).map(({ event }) => event);
   return events.length === 0 ? undefined : Math.min(...events);
 }
 

@@ -262,7 +262,7 @@ const operations: FieldsOf<OperationsEvidence> = {
 };
 
 const failedNode: FieldsOf<FailedNode> = { node: 'own', what: 'data', why: 'data', lastLines: 'data', logFile: 'word', expected: 'data' };
-const crash: FieldsOf<CrashEvidence & FailedNode> = { ...failedNode, type: 'own', event: 'own' };
+const crash: FieldsOf<CrashEvidence & FailedNode> = { ...failedNode, type: 'own', event: 'own', dependents: 'own', isTolerated: 'own' };
 const stuck: FieldsOf<StuckEvidence> = { type: 'own', waitedFor: 'own', states: 'data' };
 const logs: FieldsOf<LogsEvidence> = {
   type: 'own',
@@ -388,7 +388,13 @@ const figures: FieldsOf<RunFigures> = {
   p99Ms: 'own',
   overallP99Ms: 'own',
   latencyMs: 'own',
-  recovery: { longestMs: 'own', count: 'own', cutShort: { longestMs: 'own', count: 'own' }, isBesideLatency: 'own' },
+  recovery: {
+    longestMs: 'own',
+    count: 'own',
+    cutShort: { longestMs: 'own', count: 'own' },
+    isBesideLatency: 'own',
+    besideKnown: { wholeMs: 'own', othersMs: 'own' },
+  },
   downtime: {
     ms: 'own',
     fromMs: 'own',

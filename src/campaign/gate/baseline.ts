@@ -108,7 +108,8 @@ export function baselineOf(runs: readonly Pick<RunSummary, 'figures' | 'seed'>[]
     ...(kept.some(({ latencyMs }) => latencyMs === undefined) ? { comparesMedians: true } : {}),
     latencyMs: list(({ latencyMs }) => latencyMs),
     p99Ms: list(({ p99Ms }) => p99Ms),
-    recoveryMs: list(({ recovery }) => recovery.longestMs),
+    // A recovery that a known hang or crash has delayed says less, so it counts only if there is no other.
+    recoveryMs: list(({ recovery }) => recovery.besideKnown?.othersMs ?? recovery.longestMs),
     ...(kept.every(({ downtime }) => downtime !== undefined) && { downtimeMs: list(({ downtime }) => downtime?.ms) }),
     okCount: list(({ okCount }) => okCount),
     availabilityDuringFaults: list(({ duringFaults: { answered, asked } }) => (asked === 0 ? null : answered / asked)),
@@ -222,11 +223,17 @@ export class BaselineComparison {
       .map(({ ratio }) => ratio);
   }
 
-  /** The releases without a downtime also measured no recovery while background latency was active. */
+  /**
+   * The releases without a downtime also measured no recovery while background latency was active. The first one with a downtime measured
+   * none that a known hang or crash had delayed.
+   */
   #isTooOldFor({ key }: ComparedFigure): boolean {
     const { baseline } = this.#entry;
-    if (baseline === undefined || baseline.downtimeMs !== undefined) return false;
-    return key === 'downtimeMs' || (key === 'recoveryMs' && this.#runs.some(({ figures }) => figures.recovery.isBesideLatency === true));
+    if (baseline === undefined) return false;
+    if (key !== 'recoveryMs') return key === 'downtimeMs' && baseline.downtimeMs === undefined;
+    const recoveries = this.#runs.map(({ figures }) => figures.recovery);
+    if (baseline.downtimeMs === undefined) return recoveries.some(({ isBesideLatency }) => isBesideLatency === true);
+    return measuredOf(baseline.recoveryMs).length === 0 && recoveries.some(({ besideKnown }) => besideKnown?.othersMs === null);
   }
 
   /** Empty if every run is compared. */

@@ -80,6 +80,12 @@ describe('the downtime', () => {
     });
   });
 
+  it('leaves a known crash out of a recovery too, which is also kept whole', () => {
+    const history = load().fault('f1', 2000, 3000).operation('put', 2500, 4000).lag(3200, 3400);
+    const { recovery } = measure(history, { known: [{ fromMs: 2100, toMs: 3300 }] });
+    expect(recovery).toMatchObject({ longestMs: 600, count: 1, besideKnown: { wholeMs: 800, othersMs: null } });
+  });
+
   it('names its scenario and its fault, and each scenario has its own downtime and recovery', () => {
     const played = (scenario: string, fromMs: number, toMs: number): ScenarioResult => ({
       scenario,

@@ -86,6 +86,17 @@ describe('the limits of a gate', () => {
     expect(limited({ recoveryMs: 500 }, [cut(501)]).violated).toBe('limit');
   });
 
+  it.each<[number, number, number | null, Outcome]>([
+    [20, 400, null, 'pass'],
+    [20, 900, null, 'inconclusive'],
+    [100, 900, 100, 'pass'],
+    [600, 900, null, 'violation'],
+    [600, 900, 100, 'violation'],
+  ])('judge a recovery of %d ms, or %d ms with a known crash, beside one of %s ms', (longestMs, wholeMs, othersMs, outcome) => {
+    const recovery = { ...goodFigures.recovery, longestMs, besideKnown: { wholeMs, othersMs } };
+    expect(limited({ recoveryMs: 500 }, [withFigures(1, { recovery })]).outcome).toBe(outcome);
+  });
+
   it('are unmeasured if more than 5 % of the runs had nothing to measure', () => {
     const nothing = withFigures(99, { recovery: { ...goodFigures.recovery, longestMs: null, count: 0 } });
     const among = (good: number) => limited({ recoveryMs: 1000 }, [...Array.from({ length: good }, (_, i) => runOf('kv', i)), nothing]);
@@ -393,6 +404,16 @@ describe('a baseline', () => {
     expect(besideLatency.outcome).toBe('pass');
     expect(besideLatency.notTested).toContain('recovery and downtime against the baseline');
     expect(limit(compareWith(older, [withFigures(1, slow)]), 'baseline-recovery')?.state).toBe('failed');
+  });
+
+  it('compares a recovery beside a known crash only if there is no other, and the baseline has one', () => {
+    const delayed = (othersMs: number | null) => [
+      withFigures(1, { ...downFor(100), recovery: { ...goodFigures.recovery, longestMs: 9000, besideKnown: { wholeMs: 9500, othersMs } } }),
+    ];
+    const baseline = stored ?? expect.unreachable();
+    expect(limit(compareWith(baseline, delayed(10)), 'baseline-recovery')?.state).toBe('met');
+    expect(limit(compareWith(baseline, delayed(null)), 'baseline-recovery')?.state).toBe('failed');
+    expect(compareWith({ ...baseline, recoveryMs: baseline.recoveryMs.map(() => null) }, delayed(null)).outcome).toBe('pass');
   });
 
   it('allows more time if other programs used more CPU than during the baseline', () => {

@@ -112,8 +112,9 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         allowed: recoveryMs,
         atLeast: false,
         format: formatTime,
-        whyUnmeasured: 'a recovery needs a fault that ends well before the next one and the end of the load, without a known hang or crash',
-        measure: ({ recovery }) => (countsCutShort(recovery, recoveryMs) ? recovery.cutShort.longestMs : recovery.longestMs),
+        whyUnmeasured:
+          'a recovery needs a fault that ends well before the next one and the end of the load, and no long known hang or crash',
+        measure: ({ recovery }) => recoveryToJudge(recovery, recoveryMs),
         detail: ({ recovery }) => (countsCutShort(recovery, recoveryMs) ? 'no write had succeeded by then' : undefined),
       }),
     );
@@ -142,6 +143,14 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
       }),
     );
   return limits;
+}
+
+/** A recovery that a known hang or crash has delayed can break the limit without that time, but proves it only with that time. */
+function recoveryToJudge(recovery: RunFigures['recovery'], limitMs: number): number | null {
+  const { longestMs, cutShort, besideKnown } = recovery;
+  if (countsCutShort(recovery, limitMs)) return cutShort.longestMs;
+  if (besideKnown === undefined || (longestMs ?? 0) > limitMs) return longestMs;
+  return besideKnown.wholeMs > limitMs ? besideKnown.othersMs : Math.max(besideKnown.wholeMs, besideKnown.othersMs ?? 0);
 }
 
 /** A recovery that was cut short counts only if it had already exceeded the limit. */

@@ -26,6 +26,7 @@ import {
 import { describeFailedNode } from '../../findings/index.ts';
 import { describeRemovedFrom, formatSeconds } from '../../report/index.ts';
 import { upgradesIn } from '../goals/upgrades.ts';
+import type { CrashReach } from './crash-reach.ts';
 
 const FAULTS_NAMED_MAX = 3;
 
@@ -34,7 +35,7 @@ const uncaughtAdvice: Advice = {
   fix: 'Handle the error, or exit on purpose. If a supervisor starts the service again after any error, give it `restart: on-failure`.',
 };
 
-export interface Crash extends NodeDeath {
+export interface Crash extends NodeDeath, CrashReach {
   /** Set if a deliberate exit at that time would have been excused: `2.0 s after f1 (kill) took a dependency away`. */
   readonly afterOutage?: string;
 }
@@ -52,7 +53,7 @@ export function checkCrashes(
 ): CheckerResult {
   const described = new Set<string>();
   const findings = deaths.map((death): Finding => {
-    const { node, boot, how, lastLines, logFile, afterOutage } = death;
+    const { node, boot, how, lastLines, logFile, afterOutage, dependents, isTolerated } = death;
     const died = findDeathEvent(death, history);
     const binary = upgradesIn(faults).findLast(({ givenAtMs }) => (givenAtMs[node] ?? Infinity) < (died?.time ?? 0) / 1e6)?.binary;
     const what =
@@ -76,7 +77,7 @@ export function checkCrashes(
       rule: 'node-died',
       about: { title: 'a node crashed', ...(afterOutage !== undefined && { advice: uncaughtAdvice }) },
       message: [stopped, ...(afterOutage === undefined ? [] : [ofOutage]), ...onDisk, ...onLinks].join(' '),
-      evidence: { type: 'crash', ...failed, ...defined({ event: died?.index }) } satisfies CrashEvidence,
+      evidence: { type: 'crash', ...failed, ...defined({ event: died?.index, dependents, isTolerated }) } satisfies CrashEvidence,
     };
   });
   if (findings.length + logged.length === 0) return { verdict: 'valid', findings };

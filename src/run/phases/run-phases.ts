@@ -16,6 +16,7 @@ import {
   isTolerated,
   type Json,
   type JsonObject,
+  type Link,
   type LoadEnd,
   leadingEpochName,
   type Ms,
@@ -33,6 +34,7 @@ import {
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
+import { reachOfCrash } from '../checks/crash-reach.ts';
 import type { ClientProgram } from '../client-program/client-program.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { ReadBack } from '../clients/read-back.ts';
@@ -599,13 +601,15 @@ class Phases implements RunPhases {
     remarks.push(...remarksOnFaults(faults, system, this.#lagsOutside));
     const liveness = this.#recovery.liveness(evidence);
     const ofScenarios = this.#faults.verdict(faults, this.#majorityResult(plan, liveness));
+    const dialled = seesLinks(plan) ? cluster.links.used() : undefined;
+    const crashed = this.#watch.deaths.map(({ node }) => node);
     this.#done({
       faults,
       liveness,
       goals: [...ofScenarios.goals, ...writeGoals(evidence.writes ?? [], plan)],
       scenarios: ofScenarios.results,
-      deaths: this.#watch.deaths,
-      service: this.#serviceRecord(plan, faults),
+      deaths: this.#watch.deaths.map((death) => ({ ...death, ...reachOfCrash(death.node, { plan, system, faults, crashed, dialled }) })),
+      service: this.#serviceRecord(plan, faults, dialled),
       ...defined({ load: this.#load(), unclearExit: this.#watch.unclearExit, loadEnd: this.#loadEnd }),
       remarks: [...livenessRemarks(evidence), ...ofScenarios.remarks, ...remarks],
       ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
@@ -622,14 +626,14 @@ class Phases implements RunPhases {
     return isFailureKnown ? { state: 'unavailable', why: 'its failure is known' } : this.#evidence.majority;
   }
 
-  #serviceRecord(plan: Plan, faults: readonly FaultReport[]): ServiceRecord {
+  #serviceRecord(plan: Plan, faults: readonly FaultReport[], dialled: readonly Link[] | undefined): ServiceRecord {
     const ofLoad = faults.filter((fault) => hadEffect(fault) && fault.ofCore !== true);
-    const { system, cluster } = this.#options;
+    const { system } = this.#options;
     const { byFaults, byKnown } = timesUnableToServe(plan, system, {
       faults: ofLoad,
       knownCrashes: this.#watch.knownCrashSpans,
       knownHangs: this.#hangs.spans,
-      dialled: seesLinks(plan) ? cluster.links.used() : undefined,
+      dialled,
     });
     const hasRate = plan.load.ratePerSecond > 0 && plan.load.script === undefined;
     return {

@@ -252,13 +252,14 @@ interface Recovery {
   /** When the faults ended. */
   readonly fromMs: Ms;
   readonly ms: Ms;
+  /** The time that `ms` leaves out, because a known hang or crash kept the system from serving. */
+  readonly knownMs: Ms;
   /** The next fault began, or the load ended, before the first write. So `ms` is a lower bound. */
   readonly isCutShort: boolean;
 }
 
-/** A wait for a known hang or crash to be repaired is no recovery. */
 function findRecoveries({ span, foregroundStretches, writesAtMs, lags }: Load, known: readonly Span[]): Recovery[] {
-  const ofKnown = withoutOverlaps(known);
+  const excused = withoutOverlaps([...known, ...lags]);
   return foregroundStretches.flatMap(({ toMs: fromMs }, i): Recovery[] => {
     if (fromMs >= span.toMs) return [];
     const untilMs = Math.min(foregroundStretches[i + 1]?.fromMs ?? span.toMs, span.toMs);
@@ -267,18 +268,21 @@ function findRecoveries({ span, foregroundStretches, writesAtMs, lags }: Load, k
     const lagMs = timeWithin({ fromMs, toMs }, lags);
     // The harness was late during the whole recovery, so nothing was measured.
     if (lagMs > 0 && toMs - fromMs <= lagMs) return [];
-    if (timeWithin({ fromMs, toMs }, ofKnown) > 0) return [];
-    return [{ fromMs, ms: roundMs(toMs - fromMs - lagMs), isCutShort: toMs !== writeMs }];
+    const excusedMs = timeWithin({ fromMs, toMs }, excused);
+    return [{ fromMs, ms: roundMs(toMs - fromMs - excusedMs), knownMs: roundMs(excusedMs - lagMs), isCutShort: toMs !== writeMs }];
   });
 }
 
 function summarizeRecoveries(recoveries: readonly Recovery[]): RunFigures['recovery'] {
-  const complete = recoveries.filter(({ isCutShort }) => !isCutShort).map(({ ms }) => ms);
+  const complete = recoveries.filter(({ isCutShort }) => !isCutShort);
   const cut = recoveries.filter(({ isCutShort }) => isCutShort).map(({ ms }) => ms);
+  const wholeMs = largest(complete.filter(({ knownMs }) => knownMs > 0).map(({ ms, knownMs }) => roundMs(ms + knownMs)));
+  const othersMs = largest(complete.filter(({ knownMs }) => knownMs === 0).map(({ ms }) => ms));
   return {
-    longestMs: largest(complete),
+    longestMs: largest(complete.map(({ ms }) => ms)),
     count: complete.length,
     cutShort: { longestMs: largest(cut), count: cut.length },
+    ...(wholeMs !== null && { besideKnown: { wholeMs, othersMs } }),
   };
 }
 

@@ -160,3 +160,27 @@ describe('a known hang of a cluster', () => {
     expect(run.verdict.note).toContain('did not lead to a restart of n1');
   });
 });
+
+it('judges the recoveries that a known crash has delayed', async () => {
+  const schedule = [{ kind: 'kill', target: 'store', at: '1s', for: '300ms' }];
+  const known = [{ checker: 'crashes', service: 'api', reason: 'later' }];
+  const keys = { timeLimit: '4s', nemesis: { schedule }, limits: { minOkDuringFaults: 0 }, known, gate: { recovery: '2s' } };
+  const run = await systems.run(...suiteOf(systems.shop({ ON_ERROR: 'api-throws' }), keys));
+  expect(run.code, run.stdout).toBe(0);
+  expect(run.verdict.figures?.recovery).toMatchObject({ count: 1, besideKnown: { othersMs: null } });
+});
+
+describe('a control with a lost write and a crash that is not known', () => {
+  const kill = (target: string, at: string) => ({ schedule: [{ kind: 'kill', target, at, for: '200ms' }] });
+  it.each([
+    ['passes if no answer depended on the dead node', 'n3', kill('n1', '2900ms'), '', 0],
+    ['fails if that node had the data', 'n1', 'none', '', 1],
+    ['fails if the run has killed only another node', 'n1', kill('n2', '500ms'), '', 1],
+    ['passes if that node had promised to keep the data', 'n1', 'none', 'durable: true,', 0],
+  ])('%s', async (_, crashing, nemesis, fields, code) => {
+    const keys = { workload: 'register', timeLimit: '3200ms', nemesis, limits: { minOkDuringFaults: 0 }, expect: 'violation' };
+    const run = await systems.run(...suiteOf(systems.replicas(`forgetful+${crashing}`, fields), keys));
+    expect(run.verdict.checkers).toMatchObject({ linearizability: { verdict: 'invalid' }, crashes: { verdict: 'invalid' } });
+    expect(run.code, run.stdout).toBe(code);
+  });
+});
