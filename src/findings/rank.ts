@@ -107,14 +107,22 @@ function isWithinReach(finding: Finding, { dependents, isTolerated }: CrashEvide
   const cited = transactionsOf(finding);
   const isAboutData = wrong?.isOwnRule === true || (cited !== undefined && cited.areOperations !== true);
   if (isAboutData && isTolerated === true) return false;
-  const calls = cited?.transactions ?? (wrong === undefined ? [] : callsOfAnomaly(wrong));
-  return calls.length === 0 || calls.some(({ node }) => node === undefined || dependents?.includes(node) !== false);
+  const isApart = ({ node }: { readonly node?: string | undefined }): boolean => node !== undefined && dependents?.includes(node) === false;
+  if (cited !== undefined) return cited.transactions.length === 0 || !cited.transactions.every(isApart);
+  return wrong?.answer === undefined || !isApart(wrong.answer) || !contradictedWrites(wrong).some(isApart);
 }
 
-/** The wrong answer, and the write that it contradicts. Empty if the evidence does not single out such a write. */
-function callsOfAnomaly({ answer, missed, wrote }: WrongAnswer): Call[] {
-  const write = missed ?? wrote;
-  return answer === undefined || write === undefined ? [] : [write, answer];
+/** The operations that replace the whole value of a key. */
+const overwrites: readonly (string | undefined)[] = ['write', 'put', 'cas'];
+
+/** Each of these writes proves the answer wrong. The evidence names only the last one that it has missed. */
+function contradictedWrites({ answer, missed, wrote, isOlder, search }: WrongAnswer): Call[] {
+  if (missed === undefined) return wrote === undefined ? [] : [wrote];
+  if (!isOlder || !overwrites.includes(missed.f)) return [missed];
+  const writtenNs = wrote === undefined ? -Infinity : (wrote.toNs ?? Infinity);
+  const isMissed = ({ f, isFailed, fromNs = -Infinity, toNs = Infinity }: Call): boolean =>
+    overwrites.includes(f) && !isFailed && writtenNs < fromNs && toNs < (answer?.fromNs ?? -Infinity);
+  return [missed, ...(search?.order ?? []).flatMap(({ call }) => call ?? []).filter(isMissed)];
 }
 
 /** The index in the history at which the first node crashed; undefined if none did. */

@@ -257,6 +257,25 @@ describe('an expected violation', () => {
     expect(resultOf([control(unsharded(1))], [{ ...violationOf('control', 1, 'own', 'crashes'), findings }]).outcome).toBe(outcome);
   });
 
+  it.each<[string, string, string, Outcome]>([
+    ['n1', 'n2', 'n1', 'pass'],
+    ['n2', 'n1', 'n1', 'pass'],
+    ['n2', 'n2', 'n1', 'violation'],
+    ['n1', 'n1', 'n2', 'violation'],
+  ])('beside a crash of n2, with writes at %s and %s that a read at %s misses', (first, last, reader, outcome) => {
+    const call = (f: string, node: string, invoke: number) => ({ f, node, invoke, fromNs: invoke, toNs: invoke + 1, outcome: 'ok' });
+    const order = [call('write', first, 1), call('write', last, 3)];
+    const anomaly = { kind: 'lost-write', missed: call('write', last, 3), wrote: null };
+    const evidence = { type: 'linearizability', operation: call('read', reader, 12), order, anomaly };
+    const invalid = (finding: Finding): CheckerResult => ({ verdict: 'invalid', reason: 'wrong', findings: [finding] });
+    const results = {
+      own: invalid({ rule: 'not-linearizable', message: 'It is lost.', events: [3, 12], evidence }),
+      crashes: invalid({ rule: 'node-died', message: 'It died.', evidence: { event: 10, dependents: ['n2'] } }),
+    };
+    const findings = distinctFindings(results, { system: {} as Plan['system'] });
+    expect(resultOf([control(unsharded(1))], [{ ...violationOf('control', 1, 'own', 'crashes'), findings }]).outcome).toBe(outcome);
+  });
+
   it('is a pass with a note if one run finds it', () => {
     const gate = new Gate([control()]);
     const runs = [runOf('control', 1), violationOf('control', 2, 'linearizability')].map((run) => gate.add(run));

@@ -38,7 +38,7 @@ export interface Call {
 
 /** How far the search for an order came; see `Contradiction`. */
 interface Search {
-  readonly order: readonly { readonly event: number; readonly state: Json | undefined }[];
+  readonly order: readonly { readonly event: number; readonly state: Json | undefined; readonly call: Call | undefined }[];
   readonly omitted: number;
   readonly open: readonly number[];
   readonly whyNot: readonly WhyNot[];
@@ -110,7 +110,7 @@ function searchOf({ order, orderOmitted, concurrent, open, whyNot, states, state
   return {
     order: jsonListOrEmpty(order).flatMap((step) => {
       const event = parseEventIndex(step);
-      return event === undefined ? [] : [{ event, state: objectOf(step)['state'] }];
+      return event === undefined ? [] : [{ event, state: objectOf(step)['state'], call: callOf(step) }];
     }),
     omitted: numberOrUndefined(orderOmitted) ?? 0,
     open: parseEventIndexes(concurrent ?? open),
