@@ -86,6 +86,17 @@ describe('the limits of a gate', () => {
     expect(limited({ recoveryMs: 500 }, [cut(501)]).violated).toBe('limit');
   });
 
+  it.each<[number, number, number | null, Outcome]>([
+    [20, 400, null, 'pass'],
+    [20, 900, null, 'inconclusive'],
+    [100, 900, 100, 'pass'],
+    [600, 900, null, 'violation'],
+    [600, 900, 100, 'violation'],
+  ])('judge a recovery of %d ms, or %d ms with a known crash, beside one of %s ms', (longestMs, wholeMs, othersMs, outcome) => {
+    const recovery = { ...goodFigures.recovery, longestMs, besideKnown: { wholeMs, othersMs } };
+    expect(limited({ recoveryMs: 500 }, [withFigures(1, { recovery })]).outcome).toBe(outcome);
+  });
+
   it('are unmeasured if more than 5 % of the runs had nothing to measure', () => {
     const nothing = withFigures(99, { recovery: { ...goodFigures.recovery, longestMs: null, count: 0 } });
     const among = (good: number) => limited({ recoveryMs: 1000 }, [...Array.from({ length: good }, (_, i) => runOf('kv', i)), nothing]);
@@ -246,6 +257,25 @@ describe('an expected violation', () => {
     expect(resultOf([control(unsharded(1))], [{ ...violationOf('control', 1, 'own', 'crashes'), findings }]).outcome).toBe(outcome);
   });
 
+  it.each<[string, string, string, Outcome]>([
+    ['n1', 'n2', 'n1', 'pass'],
+    ['n2', 'n1', 'n1', 'pass'],
+    ['n2', 'n2', 'n1', 'violation'],
+    ['n1', 'n1', 'n2', 'violation'],
+  ])('beside a crash of n2, with writes at %s and %s that a read at %s misses', (first, last, reader, outcome) => {
+    const call = (f: string, node: string, invoke: number) => ({ f, node, invoke, fromNs: invoke, toNs: invoke + 1, outcome: 'ok' });
+    const order = [call('write', first, 1), call('write', last, 3)];
+    const anomaly = { kind: 'lost-write', missed: call('write', last, 3), wrote: null };
+    const evidence = { type: 'linearizability', operation: call('read', reader, 12), order, anomaly };
+    const invalid = (finding: Finding): CheckerResult => ({ verdict: 'invalid', reason: 'wrong', findings: [finding] });
+    const results = {
+      own: invalid({ rule: 'not-linearizable', message: 'It is lost.', events: [3, 12], evidence }),
+      crashes: invalid({ rule: 'node-died', message: 'It died.', evidence: { event: 10, dependents: ['n2'] } }),
+    };
+    const findings = distinctFindings(results, { system: {} as Plan['system'] });
+    expect(resultOf([control(unsharded(1))], [{ ...violationOf('control', 1, 'own', 'crashes'), findings }]).outcome).toBe(outcome);
+  });
+
   it('is a pass with a note if one run finds it', () => {
     const gate = new Gate([control()]);
     const runs = [runOf('control', 1), violationOf('control', 2, 'linearizability')].map((run) => gate.add(run));
@@ -393,6 +423,16 @@ describe('a baseline', () => {
     expect(besideLatency.outcome).toBe('pass');
     expect(besideLatency.notTested).toContain('recovery and downtime against the baseline');
     expect(limit(compareWith(older, [withFigures(1, slow)]), 'baseline-recovery')?.state).toBe('failed');
+  });
+
+  it('compares a recovery beside a known crash only if there is no other, and the baseline has one', () => {
+    const delayed = (othersMs: number | null) => [
+      withFigures(1, { ...downFor(100), recovery: { ...goodFigures.recovery, longestMs: 9000, besideKnown: { wholeMs: 9500, othersMs } } }),
+    ];
+    const baseline = stored ?? expect.unreachable();
+    expect(limit(compareWith(baseline, delayed(10)), 'baseline-recovery')?.state).toBe('met');
+    expect(limit(compareWith(baseline, delayed(null)), 'baseline-recovery')?.state).toBe('failed');
+    expect(compareWith({ ...baseline, recoveryMs: baseline.recoveryMs.map(() => null) }, delayed(null)).outcome).toBe('pass');
   });
 
   it('allows more time if other programs used more CPU than during the baseline', () => {
