@@ -44,7 +44,8 @@ export interface HttpClientOptions<Context extends unknown[] = []> {
   /**
    * Translates the response to `request` into a result, or returns the next request if the operation needs several, like a read and a write
    * that depends on it. It is not called if there was no response, or one that may be cut off. A body that is not JSON comes as a string;
-   * the result then counts only if the status confirms it, unless the request has `acceptsText`.
+   * the result then counts only if the status confirms it, unless the request has `acceptsText`. To learn whether a refusal depends on the
+   * text, Faultline may call this function again with other texts.
    */
   result(
     operation: Operation,

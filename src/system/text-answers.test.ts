@@ -64,6 +64,28 @@ it.each([303, 408, 499, 503])('leaves a write unknown after a text with %i, and 
   expect(warnings).toEqual([expect.stringContaining('acceptsText: true')]);
 });
 
+/** The store refuses with 503 and the like. `read` makes an error of the body. */
+function refusing(read: (text: string) => AttemptResult): Result {
+  return ({ status, body }) => (status === 200 ? ok() : read(String(body)));
+}
+
+const knowsStandby = refusing((text) => error(text.includes('standby') ? 'not-leader' : 'no-leader'));
+
+it.each([303, 408, 499, 503])('counts a refusal with %i if result has recognized its text', async (status) => {
+  const answers = [whole(status, 'I am a standby'), whole(status, 'deadline exceeded')];
+  expect(await attempts('write', knowsStandby, answers)).toEqual([error('not-leader'), malformed]);
+});
+
+it.each<[string, Result, AttemptResult]>([
+  ['only asks whether there is one', refusing((text) => error(text === '' ? 'internal' : 'no-leader')), malformed],
+  ['passes it on as a hint', refusing((text) => error('not-leader', { hint: text })), malformed],
+  ['finds the leader in it', refusing((text) => error('not-leader', { hint: text.slice(4) })), error('not-leader', { hint: 'n1' })],
+  ['cannot do without it', refusing((text) => error(/ask/.test(text) ? 'not-leader' : JSON.parse(text))), error('not-leader')],
+  ['claims another value', refusing((text) => error(/ask/.test(text) ? 'precondition-failed' : 'internal')), malformed],
+])('judges a text with 503 if result %s', async (_, result, expected) => {
+  expect(await attempts('write', result, [whole(503, 'ask n1')])).toEqual([expected]);
+});
+
 it('keeps a 503 in JSON definite', async () => {
   expect(await attempts('write', forText, [whole(503, '{}')])).toEqual([error('not-leader')]);
 });

@@ -1,7 +1,8 @@
 /**
  * A `result` that was written for JSON misreads the text of an error page: `body.error ? ... : ok(body.value)` acknowledges a write that
  * got "Internal Server Error". Nothing shows which bodies a function expects. So what it makes of a text counts only if the HTTP status
- * says the same. Otherwise the attempt is indefinite, which no history contradicts.
+ * says the same, or if the function has recognized this very text as a refusal. Otherwise the attempt is indefinite, which no history
+ * contradicts.
  */
 import {
   type AttemptResult,
@@ -23,6 +24,8 @@ export type Translation = AttemptResult | { readonly next: Request };
 
 type Translate = (response: Response) => Translation;
 
+type Refusal = { readonly type: 'error'; readonly error: CommonError; readonly hint?: NodeId };
+
 const NOT_FOUND = 404;
 const CONFLICT = 409;
 const PRECONDITION_FAILED = 412;
@@ -32,6 +35,8 @@ const PRECONDITION_FAILED = 412;
  */
 const WITH_ANY_EFFECT: readonly number[] = [303, 408, 499];
 const UNAVAILABLE = 503;
+/** Texts that mean nothing. The second one exposes a function that only asks whether there is a body. */
+const MEANINGLESS_TEXTS: readonly string[] = ['', '?'];
 
 /** Passes the responses of one client to `result`, and checks what it returns for a text. */
 export class TextAnswers {
@@ -65,13 +70,28 @@ export class TextAnswers {
     }
     const translation = translateText(operation, response, translate);
     if (typeof translation === 'string') return this.#reject(response, translation);
-    if (isUnconfirmedError(operation, response, translation)) {
+    if (isUnconfirmedError(operation, response, translation) && !this.#isRecognized(response, translation, translate)) {
       const isReferral = response.status === UNAVAILABLE && operationErrors[translation.error].retry;
       if (isReferral && this.#context.nodes.length > 1) this.#referrals.set(node, translation);
       return this.#reject(response, `this status does not confirm \`${translation.error}\``);
     }
     if (isSuccess(translation) && this.#answeredInJson.has(kind)) return this.#reject(response, 'earlier answers like it were JSON');
     return translation;
+  }
+
+  /** Whether the text itself has made `result` refuse the operation: with a meaningless one, it returns another code, or names no leader. */
+  #isRecognized(response: Response, { error, hint }: Refusal, translate: Translate): boolean {
+    if (error === 'precondition-failed' || !hasAnyEffect(response.status)) return false;
+    const namesNode = hint !== undefined && this.#context.nodes.includes(hint);
+    return MEANINGLESS_TEXTS.every((text) => {
+      try {
+        const other = Object(translate({ ...response, body: text }));
+        return other.error !== error || (namesNode && other.hint !== hint);
+      } catch {
+        // The function needs something that only the real text has.
+        return true;
+      }
+    });
   }
 
   #reject({ status }: Response, reason: string): AttemptResult {
@@ -118,11 +138,7 @@ function isSuccess(translation: Translation): boolean {
   return type === 'ok' || next !== undefined;
 }
 
-function isUnconfirmedError(
-  operation: Operation,
-  { status }: Response,
-  translation: Translation,
-): translation is { readonly type: 'error'; readonly error: CommonError } {
+function isUnconfirmedError(operation: Operation, { status }: Response, translation: Translation): translation is Refusal {
   const { type, error } = Object(translation);
   return type === 'error' && isOperationError(error) && operationErrors[error].definite && !confirmsError(operation, status, error);
 }
@@ -131,8 +147,12 @@ function confirmsError({ readOnly }: Operation, status: number, error: string): 
   // This error also makes a claim about the key's value.
   if (error === 'precondition-failed') return [NOT_FOUND, CONFLICT, PRECONDITION_FAILED].includes(status);
   // A read has no effect, however it ends.
-  if (status === UNAVAILABLE || WITH_ANY_EFFECT.includes(status)) return readOnly === true;
+  if (hasAnyEffect(status)) return readOnly === true;
   return status >= 300 && status < 500;
+}
+
+function hasAnyEffect(status: number): boolean {
+  return status === UNAVAILABLE || WITH_ANY_EFFECT.includes(status);
 }
 
 function doubtOfSuccess({ readOnly, answers }: Operation, status: number, translation: Translation): string | undefined {
