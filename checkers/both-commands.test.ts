@@ -124,3 +124,55 @@ it.each([0, 2 ** 23])('an ok that reports a failure proves no violation in a fil
   const skipping = { args: ['--skip-field', 'error'], options: { skipFields: ['error'] } };
   expect(compare(textWith({ error: 'timeout' }), 'register', skipping)).toBe('invalid');
 });
+
+/** One operation of a Jepsen file: its name, and the values of its call and of its `ok`, in EDN. */
+type Step = readonly [f: string, called: string, returned: string];
+
+function edn(steps: readonly Step[]): string {
+  const line = (type: string, f: string, value: string) => `{:process 0, :type :${type}, :f :${f}, :value ${value}}\n`;
+  return steps.map(([f, called, returned]) => line('invoke', f, called) + line('ok', f, returned)).join('');
+}
+
+it("the ok of a write in Jepsen's format replaces its call only where nothing else explains a read", () => {
+  const style = fc.constantFrom('repeats', 'previous', 'stamped');
+  // A read is `age` writes behind.
+  const write = fc.record({ style, isCas: fc.boolean(), age: fc.constantFrom(0, 0, 0, 1, 2) });
+  fc.assert(
+    fc.property(fc.array(write, { minLength: 1, maxLength: 6 }), fc.constantFrom('nil', '0'), (writes, init) => {
+      const stored: string[] = [init];
+      const steps = writes.flatMap(({ style, isCas, age }, i): Step[] => {
+        const previous = stored.at(-1) ?? init;
+        const called = String(i + 1);
+        const value = style === 'stamped' ? `{:data ${called}, :revision ${i}}` : called;
+        stored.push(value);
+        // A stamped value that a later write returns is explained by two oks, so the history would have two meanings.
+        const returned = style === 'previous' && !previous.startsWith('{') ? previous : value;
+        const change: Step = isCas ? ['cas', `[${previous} ${called}]`, `[${previous} ${value}]`] : ['write', called, returned];
+        return [change, ['read', 'nil', stored.at(-1 - age) ?? init]];
+      });
+      const settings: Settings = init === 'nil' ? plain : { args: ['--init', '0'], options: { init: 0 } };
+      expect(compare(edn(steps), 'cas-register', settings)).toBe(writes.every(({ age }) => age === 0) ? 'valid' : 'invalid');
+    }),
+    { numRuns: 80 },
+  );
+});
+
+it("the value of an ok counts in Jepsen's format, also in a long file, and in no other format", () => {
+  const steps: Step[] = [
+    ['write', '1', '101'],
+    ['read', 'nil', '101'],
+  ];
+  const padding = `{:process :nemesis, :type :info, :f :start, :value "${'x'.repeat(2 ** 10)}"}\n`.repeat(2 ** 13);
+  expect(compare(edn(steps) + padding, 'register')).toBe('valid');
+  expect(compare(jsonl([...call('write', 1, { value: 101 }), ...call('read', null, { value: 101 })]), 'register')).toBe('invalid');
+});
+
+it('a put that returns what appends have made does not explain a stale get', () => {
+  const steps: Step[] = [
+    ['append', '"a"', '"a"'],
+    ['append', '"b"', '"b"'],
+    ['put', '"c"', '"ab"'],
+    ['get', 'nil', '"ab"'],
+  ];
+  expect(compare(edn(steps), 'kv')).toBe('invalid');
+});

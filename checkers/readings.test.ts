@@ -149,3 +149,32 @@ describe('one history in every format', () => {
     expect([...verdicts]).toEqual(expect.arrayContaining(['valid', 'invalid']));
   });
 });
+
+describe.each([
+  ['set', 'add', 7, 'remove', 0],
+  ['set-full', 'add', 7, undefined, 0],
+  ['set-full', 'add', 7, undefined, 2 ** 20],
+  ['broadcast', 'broadcast', 7, undefined, 0],
+  ['kv', 'delete', null, 'put', 0],
+  ['kv', 'delete', null, 'put', 2 ** 23],
+])('the result true in a file of %s (%s %j, undone by %s, %i further bytes)', (model, f, argument, undo, bytes) => {
+  const change = call(f, argument, { value: true });
+  const look = model === 'kv' ? call('get', null) : call('read', null, { value: [7], 'final?': true });
+  const padding = { process: 'nemesis', type: 'info', f: 'start', value: 'x'.repeat(bytes) };
+  const textOf = (...calls: object[][]) => jsonl([...calls.flat(), ...look, padding]);
+
+  it('is unread if the same change returns it twice', () => {
+    expect(check(model, textOf(change, change)).reading?.unread.results).toEqual([f]);
+    expect(() => check(model, textOf(change, change), { strict: true })).toThrow(expect.objectContaining({ code: 'not-read' }));
+  });
+
+  it('says no more than ok otherwise', () => {
+    const calls = undo === undefined ? [change] : [change, call(undo, 7), change];
+    expect(check(model, textOf(...calls), { strict: true }).reading?.unread.results).toEqual([]);
+  });
+});
+
+it('a counter may answer each add with true', () => {
+  const add = call('add', 1, { value: true });
+  expect(check('counter', jsonl([...add, ...add, ...call('read', null, { value: 2 })]), { strict: true }).verdict).toBe('valid');
+});

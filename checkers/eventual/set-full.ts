@@ -57,7 +57,7 @@ export const setFull: Model<Rule> = {
     from: "Jepsen's set-full checker.",
   },
   rules,
-  vocabulary: { operations: ['add', 'read'] },
+  vocabulary: { operations: ['add', 'read'], idempotent: ['add'] },
   detectsPairs: true,
   check: (log, violations) => checkSets(log, violations, endsWithRead),
 };
@@ -72,7 +72,7 @@ export const broadcast: Model<Rule> = {
     from: "Maelstrom's broadcast workload.",
   },
   rules,
-  vocabulary: { operations: ['broadcast', 'add', 'read'] },
+  vocabulary: { operations: ['broadcast', 'add', 'read'], idempotent: ['broadcast', 'add'] },
   detectsPairs: true,
   check: (log, violations) => checkSets(log, violations, endsWithReadsOfAll),
 };

@@ -298,7 +298,7 @@ function checkFile(file: string, model: Model, line: CommandLine): CheckedFile {
       return { ...explained(file, checked, ms), ...minimizeIfRequested(line, checked.model, checked.history.events, checked.result, ms) };
     },
   };
-  return readAndCheck(file, checker, { reading: line.reading, skipFields: line.skipFields });
+  return readAndCheck(file, checker, { reading: line.reading, skipFields: line.skipFields, init: options.init });
 }
 
 function explained(file: string, checked: ParsedCheck<Pick<CheckedFile, 'lines'>>, ms: number): CheckedFile {

@@ -1,4 +1,5 @@
 /** Notes how a history is read and what is left unread. The literal reading decides, so this is all that warns of a misunderstanding. */
+import { canonical } from '../canonical.ts';
 import { reportsFailure, saysEmpty, saysFailure, saysMoreThanSuccess } from '../formats/answers.ts';
 import { excerpt, ParseError } from '../formats/event.ts';
 import { isMetadata, listed, plainName } from '../formats/fields.ts';
@@ -61,6 +62,10 @@ export class ReadingLog {
   private readonly operations = new Set<string>();
   private readonly failureFields = new Set<string>();
   private readonly arguments = new Map<number | string, unknown>();
+  /** By process: the key of its call. */
+  private readonly keys = new Map<number, string>();
+  /** By key: the arguments for which an idempotent change has returned `true`, and that no other change has touched since. */
+  private readonly settled = new Map<string, Set<string>>();
 
   constructor(model: string, vocabulary: Vocabulary, { strict = false, skipFields = [] }: LogOptions) {
     this.model = model;
@@ -93,8 +98,15 @@ export class ReadingLog {
     if (this.isStrict) throw new ParseError('not-read', `--strict: the ${this.model} model does not read ${what}; ${remedy}`, line, 1);
   };
 
+  /** The path for long files may have passed some of these events already. */
+  addEvents({ events, lines }: RecordedHistory): void {
+    this.settled.clear();
+    for (const [position, event] of events.entries()) this.addEvent(event, lines[position]);
+  }
+
   /** Takes all events in their order. */
-  addEvent({ process, type, f, value }: ParsedEvent, line = 1): void {
+  addEvent(event: ParsedEvent, line = 1): void {
+    const { process, type, f, value } = event;
     const { operations } = this.vocabulary;
     if (typeof process !== 'number' || operations === undefined) return;
     if (!operations.includes(f)) {
@@ -102,6 +114,7 @@ export class ReadingLog {
       if (this.operations.size < NAMES_MAX) this.operations.add(f);
     } else if (type === 'invoke') this.arguments.set(process, value);
     else if (type === 'ok') this.addResult(f, this.arguments.get(process), value, line);
+    if (this.repeatsTrue(event, process)) this.addUnreadResult(f, value, line);
   }
 
   addResult(f: string, argument: unknown, result: unknown, line: number): void {
@@ -110,6 +123,10 @@ export class ReadingLog {
       const found = `the ok of ${f} has the result ${excerpt(result)}, and the violation needs such operations to have taken effect`;
       this.doubt = new ParseError('unclear-result', `${found}; ${recordOutcome}`, line, 1);
     }
+    this.addUnreadResult(f, result, line);
+  }
+
+  private addUnreadResult(f: string, result: unknown, line: number): void {
     const { output = 'value' } = this.layout.fields;
     if (this.results.has(f) || this.skipped.includes(output)) return;
     this.refuseIfStrict(
@@ -167,6 +184,29 @@ export class ReadingLog {
     }
     const isError = event.type === 'fail' && event.f === failsInFields && event.error === undefined && fieldNames.reason.test(plain);
     return isError || isAmong(fields);
+  }
+
+  /**
+   * `true` usually says no more than `ok`. But a set's `add` may mean "it was new" by it, and a `delete` "it was there". That can make a
+   * difference once the same change returns it twice in a row.
+   */
+  private repeatsTrue({ type, f, key: ownKey = '', value }: ParsedEvent, process: number): boolean {
+    const { idempotent = [] } = this.vocabulary;
+    if (idempotent.length === 0 || !changes.has(f)) return false;
+    if (type === 'invoke') this.keys.set(process, ownKey);
+    const key = this.keys.get(process) ?? '';
+    const argument = this.arguments.get(process);
+    if (!idempotent.includes(f)) {
+      if (f === 'remove') this.settled.get(key)?.delete(canonical(argument));
+      else this.settled.delete(key);
+      return false;
+    }
+    if (type !== 'ok' || value !== true || argument === true || this.results.has(f)) return false;
+    const settled = this.settled.get(key) ?? new Set<string>();
+    const subject = canonical(argument);
+    if (settled.has(subject)) return true;
+    this.settled.set(key, settled.add(subject));
+    return false;
   }
 
   /** A user's model may read any result. */

@@ -1,13 +1,15 @@
 /** How the models of linearizability read a history, as events or as the columns of a long file. */
 import { checkParsed, checkParsedColumns, type ParsedCheck, type ParsedCheckOptions } from '../check-parsed.ts';
-import { type ColumnHistory, eventTypes, nothing } from '../columns/index.ts';
+import { type ColumnHistory, eventAt, eventTypes, nothing } from '../columns/index.ts';
 import { saysEmpty } from '../formats/answers.ts';
 import { listed } from '../formats/fields.ts';
 import type { RecordedHistory } from '../formats/records.ts';
 import { words } from '../formats/spellings.ts';
 import type { Located } from '../formats/times.ts';
+import type { HistoryEvent } from '../history.ts';
 import type { Model } from '../model.ts';
 import { operationsOf } from '../models/operation.ts';
+import { completedValues } from './completed-values.ts';
 import type { ReadingLog } from './log.ts';
 import type { Vocabulary } from './vocabulary.ts';
 
@@ -17,11 +19,19 @@ const resultsOf: Readonly<Record<string, readonly string[]>> = {
   'versioned-register': ['write', 'cas'],
 };
 
+const idempotentOf: Readonly<Record<string, readonly string[]>> = { set: ['add'], kv: ['delete'] };
+const withRegisters: readonly string[] = ['register', 'cas-register', 'kv'];
+
 /** A user's model has no `name` here, and refuses what it does not know itself. */
 export function objectVocabulary({ collection = 'set' }: Model, name: string): Vocabulary {
   const operations = operationsOf[name];
   if (operations === undefined) return {};
-  return { operations: collection === 'set' ? operations : [...operations, 'drain'], results: resultsOf[name] ?? [] };
+  return {
+    operations: collection === 'set' ? operations : [...operations, 'drain'],
+    results: resultsOf[name] ?? [],
+    idempotent: idempotentOf[name] ?? [],
+    hasRegisters: withRegisters.includes(name),
+  };
 }
 
 /** Throws ParseError for a history that does not fit the model. */
@@ -38,7 +48,13 @@ export function checkObjectColumns(
 ): ParsedCheck<ColumnHistory> | undefined {
   const checked = checkParsedColumns(model, read, options);
   if (checked === undefined) return undefined;
+  const at = (position: number): HistoryEvent => eventAt(read.columns, position);
+  const mayBeCompleted = read.isJepsen === true && checked.result.verdict !== 'valid' && withRegisters.includes(model.name);
+  if (mayBeCompleted && completedValues(read.lines.length, at, checked.model.init).length > 0) return undefined;
   if (log !== undefined) noteResults(read, log);
+  const mayRepeat = idempotentOf[model.name]?.some((f) => read.columns.functions.includes(f)) === true;
+  if (log !== undefined && mayRepeat && read.columns.values?.includes(true) === true)
+    for (let event = 0; event < read.lines.length; event += 1) log.addEvent(at(event), read.lines[event]);
   return withFailedAnswers(checked, failedEvents(read), options);
 }
 

@@ -1,5 +1,6 @@
 import { type FileOptions, readHistoryFile } from '../files/index.ts';
 import { type RecordedHistory, type RecordOptions, readRecords } from '../formats/records.ts';
+import { withCompletedValues } from './completed-values.ts';
 import { type LogOptions, type Reading, ReadingLog } from './log.ts';
 import { checkKnown, type Judged, type Vocabulary } from './vocabulary.ts';
 
@@ -56,7 +57,7 @@ export function readAndCheck<Result extends Judged>(
 }
 
 function checkWhole<Result extends Judged>(
-  read: RecordedHistory,
+  recorded: RecordedHistory,
   unit: 'line' | 'event',
   checker: SourceChecker<Result>,
   log: ReadingLog,
@@ -64,8 +65,10 @@ function checkWhole<Result extends Judged>(
 ): Result {
   const rules = { model: checker.name, vocabulary: checker.vocabulary, skipped: options.skipFields };
   const check = (history: RecordedHistory): Result => checkKnown(history, rules, (known) => checker.checkRead(known, unit, log));
+  const { init = recorded.init } = options;
+  const read = recorded.isJepsen === true && checker.vocabulary.hasRegisters === true ? withCompletedValues(recorded, init) : recorded;
   options.onRead?.(read);
-  for (const [position, event] of read.events.entries()) log.addEvent(event, read.lines[position]);
+  log.addEvents(read);
   const literal = check(read);
   if (literal.verdict !== 'invalid' || log.doubt === undefined) return literal;
   const cautious = check(log.withoutDoubtfulOks(read));

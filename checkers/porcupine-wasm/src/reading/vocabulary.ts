@@ -12,6 +12,10 @@ export interface Vocabulary {
   readonly fields?: Readonly<Record<string, RegExp>>;
   /** The changes whose result the model reads, such as a revision. Of any other change it reads only the argument. */
   readonly results?: readonly string[];
+  /** The changes that do nothing if they are repeated, so that the result `true` may say that there was something to do. */
+  readonly idempotent?: readonly string[];
+  /** Whether a read returns what a write has stored. See `withCompletedValues`. */
+  readonly hasRegisters?: boolean;
   /** By operation: the fields that name its result. An `ok` with another value beside one contradicts itself. */
   readonly resultFields?: Readonly<Record<string, RegExp>>;
   /** An operation whose fields such as `reason` stand for its error, if it fails without one. */
