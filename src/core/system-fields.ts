@@ -115,7 +115,7 @@ export interface ServiceNodes {
   readonly stopSignal?: StopSignal;
   /** Names of variables in the `env` of its commands whose values are no secrets, so that logs keep them readable. */
   readonly publicEnv?: readonly string[];
-  /** The command that prints the version of the program. On real processes without an `image`, the first line of its output goes into `systemVersion` of the verdict. */
+  /** The command that prints the version of the program. It gets the variables of `--env`. On real processes without an `image`, the first line of its output goes into `systemVersion` of the verdict. */
   version?(settings: JsonObject): ProgramCommand;
   /**
    * The certificates and the token that clients need. They apply to `connect` of a client and to the requests in `status`, `ready` and

@@ -25,6 +25,7 @@ import {
   type HistoryEvent,
   isJsonObject,
   isTraced,
+  type JsonObject,
   type Link,
   type NodeId,
   nodesWithJobs,
@@ -202,7 +203,7 @@ class LocalRun {
     let result: RunPhasesResult;
     let systemVersion: string | undefined;
     try {
-      if (this.#options.isBrief !== true) systemVersion = await readVersion(this.#system.system, this.#options.plan.system.config);
+      if (this.#options.isBrief !== true) systemVersion = await this.#readVersion();
       cluster = await this.#openCluster();
       const opened = cluster;
       result = await this.#system.during(() => this.#phasesIn(opened));
@@ -232,12 +233,18 @@ class LocalRun {
     const { history } = this.#record;
     const { remark } = this.#options;
     const results = this.#withoutBlindChecks(this.#record.results(outcome));
-    const { config } = this.#options.plan.system;
-    const upgrades = await describeUpgrades(outcome.faults, (binary) => readVersion(this.#system.system, { ...config, binary }));
+    const upgrades = await describeUpgrades(outcome.faults, (binary) => this.#readVersion({ binary }));
     const checked = {
       outcome: {
         ...outcome,
-        remarks: [remark ?? [], upgrades, outcome.remarks, cluster?.remarks() ?? [], variablesRemark(this.#options.plan)].flat(),
+        remarks: [
+          remark ?? [],
+          upgrades,
+          outcome.remarks,
+          this.#clientProgram.remarks,
+          cluster?.remarks() ?? [],
+          variablesRemark(this.#options.plan),
+        ].flat(),
         ...defined({ broken: outcome.broken ?? closeError ?? logError }),
       },
       results,
@@ -252,6 +259,11 @@ class LocalRun {
       isBrief: this.#options.isBrief,
       ...defined({ cpu: this.#cpu, starvation, systemVersion, images: this.#local?.images(), restarts: this.#local?.restarts() }),
     });
+  }
+
+  #readVersion(settings: JsonObject = {}): Promise<string | undefined> {
+    const { plan, environment } = this.#options;
+    return readVersion(this.#system.system, { ...plan.system.config, ...settings }, environment);
   }
 
   #goalsOfWorld(): Goal[] {

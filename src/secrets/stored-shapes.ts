@@ -440,7 +440,7 @@ export const verdictShape: Shape = {
   explanation: 'data',
   note: 'data',
   digest: 'own',
-  systemVersion: 'data',
+  systemVersion: 'word',
   images: { reference: 'data', digest: 'word', user: 'data', nodes: 'own' },
   restarts: 'word',
   checkers: new Named({ verdict: 'own', reason: 'data' }),

@@ -311,21 +311,34 @@ function cannotSpawn(node: NodeId, command: ProgramCommand, got: string): Faultl
 const VERSION_MAX_MS: Ms = 10_000;
 const VERSION_CHARS_MAX = 200;
 
-/** The version of the system's program. If several services have one, each is given with the name of its service. */
-export async function readVersion({ services }: ResolvedSystem, config: JsonObject): Promise<string | undefined> {
-  const read = await Promise.all(services.map(async ({ name, nodes }) => ({ name, version: await readVersionOf(nodes, config) })));
+type Variables = Readonly<Record<string, string>>;
+
+/**
+ * The version of the system's program. If several services have one, each is given with the name of its service. The variables
+ * of `--env` may choose the program, so the command gets that `environment` as the nodes do.
+ */
+export async function readVersion(
+  { services }: ResolvedSystem,
+  config: JsonObject,
+  environment: Variables = {},
+): Promise<string | undefined> {
+  const read = await Promise.all(
+    services.map(async ({ name, nodes }) => ({ name, version: await readVersionOf(nodes, config, environment) })),
+  );
   const known = read.filter(({ version }) => version !== undefined);
   return known.length <= 1 ? known[0]?.version : known.map(({ name, version }) => `${name}: ${version}`).join('; ');
 }
 
 /** The first line that the `version` command prints. Undefined if that fails: the start of the nodes then says what is wrong. */
-async function readVersionOf({ version, image }: ServiceNodes, config: JsonObject): Promise<string | undefined> {
+async function readVersionOf({ version, image }: ServiceNodes, config: JsonObject, environment: Variables): Promise<string | undefined> {
   const command = version?.(config);
   // The program on this machine is not that of the image.
   if (command === undefined || image !== undefined) return undefined;
-  const { file, args, env = {} } = command;
+  // A PATH of `--env` does not decide where the program of a node is searched.
+  const file = environment['PATH'] === undefined ? command.file : (findProgram(command.file) ?? command.file);
+  const env = { ...command.env, ...environment };
   const options = { env, reject: false, all: true, stdin: 'ignore', timeout: VERSION_MAX_MS, killSignal: 'SIGKILL' } as const;
-  const { exitCode, all } = await loadExeca()(file, args, options);
+  const { exitCode, all } = await loadExeca()(file, command.args, options);
   return exitCode === 0 ? /\S.*/.exec(all)?.[0].trim().slice(0, VERSION_CHARS_MAX) : undefined;
 }
 

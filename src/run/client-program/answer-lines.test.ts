@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type AttemptResult, type Operation, operationErrors } from '../../core/index.ts';
+import { type AttemptResult, type Json, type JsonObject, type Operation, operationErrors } from '../../core/index.ts';
 import { expectReady, InvalidLine, LineSplitter, parseAnswer, parseAttemptResult } from './answer-lines.ts';
+import { SeenValues } from './seen-values.ts';
 
 const read: Operation = { f: 'read', key: 'k', value: null, readOnly: true };
 const write: Operation = { f: 'write', key: 'k', value: 1, readOnly: false };
@@ -97,5 +98,31 @@ describe('the lines of a client program', () => {
   it('begin with the ready line', () => {
     expect(() => expectReady('{ "ready": true }')).not.toThrow();
     expect(() => expectReady('{}')).toThrow('{"ready":true}');
+  });
+});
+
+describe('an empty `seen`', () => {
+  const refusal = (seen: Json, more: JsonObject = {}): JsonObject => ({ type: 'error', error: 'precondition-failed', seen, ...more });
+  const success = (seen: Json): JsonObject => ({ type: 'ok', seen });
+
+  it.each<[string, JsonObject[], Json | undefined]>([
+    ['counts if nothing else is empty', [{ type: 'ok', value: null }, refusal(null)], null],
+    ['is absent if a success has one too', [success(null), refusal(null)], undefined],
+    ['is absent if it is the zero value of a success', [success(''), refusal('')], undefined],
+    ['is absent beside other unset fields', [refusal(null, { hint: null })], undefined],
+    ['counts once the program has reported a value', [success(null), refusal(4), refusal(null, { hint: null })], null],
+    ['never counts with another built-in error', [refusal(4), refusal(0, { error: 'not-leader' })], undefined],
+    ['counts with an error of the module', [refusal(0, { error: 'sold-out' })], 0],
+  ])('%s', (_, answers, expected) => {
+    const values = new SeenValues();
+    expect(answers.map((answer) => values.withoutUnset(answer, 'cas')['seen']).at(-1)).toBe(expected);
+  });
+
+  it('gets a note while nothing shows what it means', () => {
+    const values = new SeenValues();
+    values.withoutUnset(refusal(null), 'cas');
+    expect(values.doubt).toContain('must leave out');
+    values.withoutUnset(refusal(4), 'cas');
+    expect(values.doubt).toBeUndefined();
   });
 });

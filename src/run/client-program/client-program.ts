@@ -24,6 +24,7 @@ import {
 import type { NodeEnvironment, Secrets } from '../../secrets/index.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import { expectReady, InvalidLine, LineSplitter, parseAnswer, parseAttemptResult } from './answer-lines.ts';
+import { SeenValues } from './seen-values.ts';
 
 /** The name of its log. */
 const NAME = 'client-program';
@@ -57,6 +58,7 @@ export class ClientProgram {
   readonly #options: ClientProgramOptions;
   readonly #errors: Readonly<Record<string, unknown>>;
   readonly #lines = new LineSplitter();
+  readonly #seenValues = new SeenValues();
   readonly #requests = new Map<number, OpenRequest>();
   readonly #whenReady: (() => void)[] = [];
   #state: 'unused' | 'starting' | 'ready' | 'over' = 'unused';
@@ -79,6 +81,11 @@ export class ClientProgram {
 
   get failure(): FaultlineError | undefined {
     return this.#failure;
+  }
+
+  get remarks(): string[] {
+    const { doubt } = this.#seenValues;
+    return doubt === undefined ? [] : [doubt];
   }
 
   /** Starts the program, unless it runs already. */
@@ -190,7 +197,7 @@ export class ClientProgram {
     const request = this.#requests.get(id);
     // The attempt has timed out, and the history says so already.
     if (request === undefined) return;
-    const result = parseAttemptResult(fields, request.operation, this.#errors);
+    const result = parseAttemptResult(this.#seenValues.withoutUnset(fields, request.operation.f), request.operation, this.#errors);
     this.#requests.delete(id);
     request.done(result);
   }
