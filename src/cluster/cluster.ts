@@ -62,6 +62,11 @@ export interface Cluster {
    * `program` if another process dials it, whose connections show their thread only by the address that they dial.
    */
   address?(thread: ThreadId, node: NodeId, done: (error: Error | undefined, address?: Address) => void, dialler?: 'program'): void;
+  /**
+   * Whether a client has dialled the node or sent it bytes since this time, or still waits for it on a connection. Knows only of the
+   * connections that pass a proxy. Absent in the simulation.
+   */
+  wasAskedSince?(node: NodeId, sinceMs: Ms): boolean;
   /** See `ClientContext`. */
   readonly directAddress?: ClientContext['directAddress'];
   readonly processEnv?: ClientContext['processEnv'];

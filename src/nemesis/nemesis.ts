@@ -55,6 +55,7 @@ export interface NemesisOptions {
   readonly whoServes?: WhoServes;
   /** The kinds of faults that the system defines. Default: none. */
   readonly faults?: Readonly<Record<string, ServiceFault>>;
+  readonly isNodeSilent?: StepContext['isNodeSilent'];
 }
 
 /** The executor's hold on a cluster: it resolves, applies, undoes and proves single steps, and chooses none. It uses no promises, and no time but the cluster's. */
@@ -327,6 +328,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     loadGate: new LoadGate(),
     cluster,
     failed: options.failed,
+    isNodeSilent: options.isNodeSilent,
     leadership: leaderships.of(),
     services: plan.system.services,
     triggers: createTriggers(cluster, { nodes, resolved }),

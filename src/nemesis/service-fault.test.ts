@@ -182,6 +182,31 @@ describe('a fault of a slow node', () => {
   });
 });
 
+it.each([
+  ['since before the fault is left to the checks', 0, Number.POSITIVE_INFINITY, 0],
+  ['only since `begin` breaks the run', 1500, Number.POSITIVE_INFINITY, 1],
+  ['since before the fault breaks the run if it comes back', 0, 100_000, 1],
+])('a node that answers nothing %s', (_, fromMs, toMs, failureCount) => {
+  const { cluster, runUntil } = createTestWorld(['n1']);
+  const { clock } = cluster;
+  const failures: Error[] = [];
+  const ask: Cluster['ask'] = (_node, _probe, answer, timeoutMs = 1000) =>
+    void clock.timer(timeoutMs, () => answer(new FaultlineError(tooLate, 'No answer.')));
+  const fault = createServiceFault('f1 (stale)', { begin, end }, ['n1'], {
+    cluster: { ...cluster, ask },
+    clock,
+    nodes: ['n1'],
+    doomed: [],
+    leader: () => undefined,
+    failed: (error) => failures.push(error),
+    isNodeSilent: (_node, done) => void clock.timer(1000, () => done(clock.now() >= fromMs && clock.now() < toMs)),
+  });
+  let isOver = false;
+  fault.begin(() => fault.end(() => (isOver = true)));
+  runUntil(200_000);
+  expect([isOver, fault.proof().state, failures.length]).toEqual([true, 'missing', failureCount]);
+});
+
 /** Whoever leads keeps the list of members. n1 leads until 1 s, then nobody, and n2 from 1.5 s. After `lastMs` nobody leads. */
 function memberFault(beginAtMs: number, refusesUntilMs = 0, lastMs = Number.POSITIVE_INFINITY, refusesFromMs = Number.POSITIVE_INFINITY) {
   const world = createTestWorld(['n1', 'n2', 'n3']);

@@ -51,6 +51,8 @@ export interface ServiceFaultContext {
   mayFail?(): boolean;
   /** Whether another of the system's own faults may keep this node from answering, although the node is up. */
   isNodeIsolated?(node: NodeId): boolean;
+  /** Finds out whether a node that used to give its status now gives none. Absent: it is taken to answer. */
+  readonly isNodeSilent?: ((node: NodeId, done: (isSilent: boolean) => void) => void) | undefined;
 }
 
 interface FaultRequests {
@@ -77,6 +79,20 @@ export function createServiceFault(
   const affected = new Set<NodeId>();
   /** The nodes that may still be carrying out `begin`, each with the error of that request. */
   const overdue = new Map<NodeId, Error>();
+  /** The nodes that gave no status even before `begin`, and have not carried that out either. Each has its boot. */
+  const silentBefore = new Map<NodeId, number>();
+
+  /** A fault that cannot be ended breaks the run, unless its node hung already. Only a look before `begin` can show that. */
+  function lookAndBeginOn(node: NodeId, done: () => void): void {
+    const beginNow = (): void => beginOn(node, done, retryFor(BEGIN_WHILE_ISOLATED_MS));
+    const isExplained = cluster.state(node) !== 'up' || context.isNodeIsolated?.(node) === true;
+    if (end === undefined || isByLeader(begin) || isExplained || context.isNodeSilent === undefined) return beginNow();
+    const boot = cluster.boot(node);
+    context.isNodeSilent(node, (isSilent) => {
+      if (isSilent && cluster.state(node) === 'up') silentBefore.set(node, boot);
+      beginNow();
+    });
+  }
 
   function beginOn(node: NodeId, done: () => void, retries: Deadline): void {
     const isGone = (): boolean => cluster.lost(node) !== undefined || cluster.state(node) !== 'up';
@@ -92,6 +108,7 @@ export function createServiceFault(
       if (error === undefined || isByLeader(begin) || !(hasEnded() || hadNoEffect(error))) affected.add(node);
       if (error === undefined) {
         answers[node] = answer;
+        silentBefore.delete(node);
         conclude({ state: 'in-force' });
       } else if (isGone()) conclude({ state: 'merged' });
       else if (hadNoEffect(error)) conclude({ state: 'idle', reason: error.message });
@@ -135,7 +152,8 @@ export function createServiceFault(
     };
     const ended = (error?: Error): void => {
       const lateBegin = overdue.get(node);
-      if (error !== undefined && !(isByLeader(end) && leftToChecks.has(faultlineErrorCode(error)))) giveUp('could not be ended', error);
+      if (error !== undefined && !(isByLeader(end) && leftToChecks.has(faultlineErrorCode(error))))
+        unlessStillHung(node, () => giveUp('could not be ended', error));
       else if (lateBegin !== undefined) giveUp('may still begin after its end', lateBegin);
       done();
     };
@@ -143,6 +161,19 @@ export function createServiceFault(
     // A short wait lets the next leader be asked. If a late answer had its effect, that leader has nothing left to change.
     else if (isByLeader(end)) askLeader(end, node, { deadline: retryFor(END_BY_LEADER_MS), answerMs: timeoutMs }, context, ended);
     else askUntil(end, node, retryFor(END_RETRY_MS), ended);
+  }
+
+  /** The checks judge a node that has hung since before the fault. If it answers again, it may have the fault, and `giveUp` is called then. */
+  function unlessStillHung(node: NodeId, giveUp: () => void): void {
+    const boot = cluster.boot(node);
+    if (silentBefore.get(node) !== boot) return giveUp();
+    const look = (): void =>
+      context.isNodeSilent?.(node, (isSilent) => {
+        if (cluster.boot(node) !== boot) return;
+        if (isSilent) clock.timer(ASK_AGAIN_MS, look);
+        else giveUp();
+      });
+    look();
   }
 
   function askUntil(probe: Probe, node: NodeId, deadline: Deadline, done: Done): void {
@@ -161,7 +192,7 @@ export function createServiceFault(
   }
 
   return {
-    begin: (done) => forAll(nodes, (node, begun) => beginOn(node, begun, retryFor(BEGIN_WHILE_ISOLATED_MS)), done),
+    begin: (done) => forAll(nodes, lookAndBeginOn, done),
     end: (done) =>
       forAll(
         nodes.filter((node) => affected.has(node)),

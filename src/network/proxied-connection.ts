@@ -25,8 +25,12 @@ export interface ProxiedConnectionOptions {
   readonly describe: (payload: Uint8Array) => Pick<Frame, 'type' | 'fields'> | undefined;
   /** Called with the payload of each whole message of the dialler, before its fate is decided. */
   readonly sent?: ((payload: Uint8Array) => void) | undefined;
+  /** Called when bytes of the caller arrive. */
+  readonly asked: () => void;
   /** Called when bytes of the target arrive. */
   readonly heard?: (() => void) | undefined;
+  /** Called if the target sends the first bytes of the connection. */
+  readonly greeted: () => void;
   /** Where the target listens now; called for each dial. Undefined if it is down. */
   readonly targetAddress: () => Address | undefined;
   readonly replay: (bytes: Buffer) => void;
@@ -65,6 +69,7 @@ export class ProxiedConnection {
   /** The reset that breaks the connection once the first part of a reply has arrived. */
   #dueReset: ResetEffect | undefined;
   #callerHasEnded = false;
+  #lastSender: 'caller' | 'target' | undefined;
   #destroyed: (() => void) | undefined;
 
   /** `caller` is paused: unless a link is cut, it is not read before the target has accepted the connection. */
@@ -117,6 +122,13 @@ export class ProxiedConnection {
     else this.#dial();
   }
 
+  /** Whether both sides still hold the connection, and the caller has sent the last bytes, or waits for the first ones of a target that `greets`. */
+  awaitsTarget(greets: boolean): boolean {
+    if (this.#isBrokenOff || this.#callerHasEnded || this.#caller.destroyed || this.#target?.readableEnded === true) return false;
+    if (!this.#isOpen) return true;
+    return this.#lastSender === undefined ? greets : this.#lastSender === 'caller';
+  }
+
   #awaitHeal(): void {
     for (const lane of [this.#forward, this.#back]) lane.stall();
     this.#options.table.countKeptBack(this.#links);
@@ -154,6 +166,8 @@ export class ProxiedConnection {
   }
 
   #fromCaller(chunk: Buffer): void {
+    this.#lastSender = 'caller';
+    this.#options.asked();
     this.#conversation.tap?.sent('forward', chunk);
     const effect = this.#forward.isDiscarded ? undefined : this.#conversation.diallerSends();
     if (effect === undefined) this.#forward.receive(chunk);
@@ -161,6 +175,8 @@ export class ProxiedConnection {
   }
 
   #fromTarget(chunk: Buffer): void {
+    if (this.#lastSender === undefined) this.#options.greeted();
+    this.#lastSender = 'target';
     this.#conversation.tap?.sent('back', chunk);
     if (this.#dueReset !== undefined) return;
     const effect = this.#back.isDiscarded ? undefined : this.#conversation.targetSends();

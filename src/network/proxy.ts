@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import type { Address, Done, Endpoint, Frame, Link } from '../core/index.ts';
+import type { Address, Done, Endpoint, Frame, Link, Ms } from '../core/index.ts';
 import type { ResetEffect } from './conversations.ts';
 import type { Framing } from './framings.ts';
 import { type Listener, openListener } from './listener.ts';
@@ -10,7 +10,8 @@ import { ProxiedConnection, type ProxiedConnectionOptions } from './proxied-conn
  */
 const MAX_REMEMBERED_REFUSALS = 1024;
 
-export interface ProxyOptions extends Omit<ProxiedConnectionOptions, 'describe' | 'replay' | 'paused' | 'refused' | 'closed'> {
+export interface ProxyOptions
+  extends Omit<ProxiedConnectionOptions, 'describe' | 'replay' | 'paused' | 'refused' | 'closed' | 'asked' | 'greeted'> {
   /** Describes a payload; called only when a rule or watcher needs it. Absent: only the framing describes messages. */
   readonly describe?: (payload: Uint8Array) => Pick<Frame, 'type' | 'fields'> | undefined;
   /** A reserved port to listen on. Default: one that the kernel chooses. */
@@ -31,6 +32,8 @@ export interface FaultProxy {
   /** Whether the last connection from this local port was refused and certainly no byte of it was forwarded. True once for each refusal. */
   refused(callerPort: number): boolean;
   readonly statistics: ProxyStatistics;
+  /** Whether the dialler has dialled or sent bytes since this time, or still waits for the target, which may have refused its last dial. */
+  hasAskedSince(sinceMs: Ms): boolean;
   /** One of the two endpoints has lost power: data that it sent and that has not arrived never arrives. */
   losePower(endpoint: Endpoint): void;
   /** Ends all connections; `done` is called when every socket is closed. */
@@ -58,6 +61,9 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
   let closing: Done[] | undefined;
   let isClosed = false;
   let lastRefusal: string | undefined;
+  let askedAtMs = Number.NEGATIVE_INFINITY;
+  let isLastDialRefused = false;
+  let targetGreets = false;
 
   const stopResets = table.onReset(resetAll);
   const stopBlackholes = table.onBlackhole((blackhole) => {
@@ -79,6 +85,8 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
       get statistics() {
         return { openConnections: connections.size, ...counts, lastRefusal, replaysLeftOut: replays.leftOut };
       },
+      hasAskedSince: (sinceMs) =>
+        askedAtMs >= sinceMs || isLastDialRefused || [...connections].some((connection) => connection.awaitsTarget(targetGreets)),
       losePower(endpoint) {
         for (const connection of connections) connection.losePower(endpoint);
       },
@@ -96,6 +104,8 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
   function accept(caller: Socket): void {
     const callerPort = caller.remotePort;
     counts.acceptedConnections += 1;
+    askedAtMs = table.now();
+    isLastDialRefused = false;
     // The port now belongs to a new connection.
     if (callerPort !== undefined) refusals.delete(callerPort);
     if (table.refuses({ from: dialler, to: target })) {
@@ -111,7 +121,16 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
       paused: () => {
         counts.stalls += 1;
       },
-      refused: (reason) => noteRefusal(callerPort, reason),
+      asked: () => {
+        askedAtMs = table.now();
+      },
+      greeted: () => {
+        targetGreets = true;
+      },
+      refused: (reason) => {
+        isLastDialRefused = true;
+        noteRefusal(callerPort, reason);
+      },
       closed: () => connections.delete(connection),
     });
     connections.add(connection);

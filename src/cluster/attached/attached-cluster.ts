@@ -59,6 +59,7 @@ export async function openAttachedCluster(options: AttachedOptions): Promise<Att
       const answer = drive.bound(done);
       proxies.address(thread, node, (address) => answer(undefined, address));
     },
+    wasAskedSince: proxies.wasAskedSince,
     ask(node, probe, done, timeoutMs) {
       const ask = async ({ state }: AttachedNode) => {
         if (state === 'down' || state === 'starting') throw notAnswered('node-down', node, 'the node is down');

@@ -458,7 +458,7 @@ function fileWatches({ disks: { files }, drive }: OpenCluster): Pick<Disks, 'fil
   };
 }
 
-function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | 'ask'> {
+function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | 'wasAskedSince' | 'ask'> {
   const { proxies, stdio, drive, probes, runId, runState, hosts } = open;
   return {
     connect(thread, node) {
@@ -473,6 +473,7 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       if (open.closing !== undefined) setImmediate(() => answer(isClosed()));
       else proxies.address(thread, node, (address) => answer(undefined, address), dialler);
     },
+    wasAskedSince: proxies.wasAskedSince,
     ask(node, probe, done, timeoutMs) {
       const answer = drive.bound(done);
       const localNode = localNodeOf(open, node);

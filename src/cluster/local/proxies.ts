@@ -8,6 +8,7 @@ import {
   getOrInsert,
   type Link,
   type Listening,
+  type Ms,
   type NodeId,
   type ResolvedSystem,
   type SentFrame,
@@ -41,6 +42,8 @@ export interface Proxies {
   connect(thread: ThreadId, node: NodeId): Connection;
   /** For a client that opens its own connections, in a protocol that the proxy does not parse. */
   address(thread: ThreadId, node: NodeId, done: (address: Address) => void, dialler?: 'program'): void;
+  /** See `Cluster`. */
+  wasAskedSince(node: NodeId, sinceMs: Ms): boolean;
   /** For each pair of this node and a peer: the number of refused connections so far, and the reason of the last one. */
   refusals(node: NodeId): readonly Refusals[];
   /** While a node has no process, the addresses at which programs dial it refuse connections. At first no node has one. */
@@ -114,6 +117,8 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     ],
     connect: clients.connect,
     address: clients.address,
+    wasAskedSince: (node, sinceMs) =>
+      listeners.proxies.some((proxy) => proxy.target === node && !nodes.includes(proxy.dialler) && proxy.hasAskedSince(sinceMs)),
     refusals: (node) =>
       listeners.proxies
         .filter(({ dialler, target }) => nodes.includes(dialler) && (dialler === node || target === node))

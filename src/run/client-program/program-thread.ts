@@ -2,27 +2,33 @@
 import type { Cluster } from '../../cluster/index.ts';
 import { type Client, type ClientContext, defined, type ThreadId } from '../../core/index.ts';
 import type { ClientProgram } from './client-program.ts';
+import type { UnsentRequests } from './unsent-requests.ts';
 
-type Addresses = Pick<Cluster, 'address'>;
+type Addresses = Pick<Cluster, 'address' | 'clock'>;
 
 /** The `openProgram` of this thread's context. */
-export function programOpener(program: ClientProgram, cluster: Addresses, thread: ThreadId): NonNullable<ClientContext['openProgram']> {
+export function programOpener(
+  program: ClientProgram,
+  cluster: Addresses,
+  thread: ThreadId,
+  unsent?: UnsentRequests,
+): NonNullable<ClientContext['openProgram']> {
   return (command, context) => {
     program.start(command, context);
-    return threadClient(program, cluster, thread);
+    return threadClient(program, cluster, thread, unsent);
   };
 }
 
-function threadClient(program: ClientProgram, cluster: Addresses, thread: ThreadId): Client {
-  /** `id` is absent until the address is known and the request is sent. */
-  let current: { id?: number } | undefined;
+function threadClient(program: ClientProgram, cluster: Addresses, thread: ThreadId, unsent?: UnsentRequests): Client {
+  /** `abandon` is present while the program has the request. */
+  let current: { abandon?: () => void } | undefined;
   const abandon = (): void => {
-    if (current?.id !== undefined) program.abandon(current.id);
+    current?.abandon?.();
     current = undefined;
   };
   return {
     attempt(node, operation, { session, sequence }, done) {
-      const attempt: { id?: number } = {};
+      const attempt: { abandon?: () => void } = {};
       current = attempt;
       const { f, key, value, readOnly } = operation;
       const send: Parameters<NonNullable<Cluster['address']>>[2] = (_error, found) => {
@@ -30,7 +36,16 @@ function threadClient(program: ClientProgram, cluster: Addresses, thread: Thread
         if (found === undefined) return done({ type: 'error', error: 'refused' });
         const address = `${found.host.includes(':') ? `[${found.host}]` : found.host}:${found.port}`;
         const fields = { client: thread, node, address, f, ...defined({ key }), value, readOnly, session, sequence };
-        attempt.id = program.send(fields, operation, done);
+        const fromMs = cluster.clock.now();
+        const id = program.send(fields, operation, (result) => {
+          current = undefined;
+          unsent?.answered(node, f, result.type === 'ok', fromMs);
+          done(result);
+        });
+        attempt.abandon = () => {
+          unsent?.abandoned(node, f, fromMs);
+          program.abandon(id);
+        };
       };
       program.whenReady(() => cluster.address?.(thread, node, send, 'program'));
     },

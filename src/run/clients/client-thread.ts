@@ -29,6 +29,7 @@ import {
 } from '../../core/index.ts';
 import type { ClientProgram } from '../client-program/client-program.ts';
 import { programOpener } from '../client-program/program-thread.ts';
+import type { UnsentRequests } from '../client-program/unsent-requests.ts';
 import { ClientRoutes } from './client-routes.ts';
 import { KeyPool } from './key-pool.ts';
 import { type LoadSource, openLoad, probeWrite } from './load-source.ts';
@@ -57,6 +58,7 @@ export interface ThreadsOptions {
   readonly readBack?: ReadBack;
   /** Absent in the simulation. */
   readonly clientProgram?: ClientProgram;
+  readonly unsent?: UnsentRequests;
 }
 
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
@@ -86,7 +88,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       renewTimeout: () => opened.renewTimeout(),
       ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
       ...defined({ warn, hide, recordCall, keyPrefix }),
-      ...(more.clientProgram && { openProgram: programOpener(more.clientProgram, cluster, name) }),
+      ...(more.clientProgram && { openProgram: programOpener(more.clientProgram, cluster, name, more.unsent) }),
       ...defined({ directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
     };
     const client = cluster.client?.(name, context, (own) => openClient(system, own)) ?? openClient(system, context);

@@ -63,6 +63,16 @@ describe('the liveness result', () => {
     });
   });
 
+  it('names the probe if a node has given no status since the start', () => {
+    const mine: Plan = { ...plan, system: { ...plan.system, from: './mine.mjs' } };
+    const failures = new Map([['n1', { reason: 'the connection was reset', isException: false }]]);
+    const convergence = { ...apart, bodies: Object.assign(new Map([['n1', undefined]]), { failures }) };
+    expect(livenessOf({ convergence, togetherAtStart: false, okCount: 9 }, mine, resolved(raft))).toMatchObject({
+      verdict: 'unknown',
+      reason: expect.stringContaining('n1 gave no answer when asked for its status (the connection was reset)'),
+    });
+  });
+
   it('is unknown if statuses differ without a `converged`, and invalid if one is missing', () => {
     const guessed = { ...raft, comparesAll: true };
     const bodies = (second: Json | undefined) =>

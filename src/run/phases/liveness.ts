@@ -97,6 +97,12 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
   return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings, ...defined({ undecided }) };
 }
 
+/** The result of the check of liveness, if it cannot rule out more than these findings. */
+export function leaveUndecided(findings: readonly Finding[], reason: string): CheckerResult {
+  if (findings.length === 0) return { verdict: 'unknown', reason, findings };
+  return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings, undecided: reason };
+}
+
 function resultWithoutFindings(
   evidence: LivenessEvidence,
   plan: Plan,
@@ -113,7 +119,7 @@ function resultWithoutFindings(
   if (convergence === undefined) return { verdict: 'unknown', reason: 'the run ended before convergence was checked', findings: [] };
   if (convergence.state === 'unavailable') return unavailableResult(convergence.why);
   if (neverConverged(evidence, plan) && !onlyDiffers(evidence, system)) {
-    const reason = `the nodes did not converge even before the load and the faults: \`converged\` of ${plan.system.from} may compare values that differ from node to node`;
+    const reason = `the nodes did not converge even before the load and the faults: ${whyNeverConverged(evidence, plan)}`;
     return { verdict: 'unknown', reason, findings: [] };
   }
   if (onlyDiffers(evidence, system)) {
@@ -271,6 +277,15 @@ function neverAnswered({ okCount }: LivenessEvidence, { system }: Plan): boolean
  */
 function neverConverged({ convergence, togetherAtStart }: LivenessEvidence, { system }: Plan): boolean {
   return system.from !== undefined && convergence?.state === 'apart' && togetherAtStart === false;
+}
+
+function whyNeverConverged({ convergence }: LivenessEvidence, { system }: Plan): string {
+  const bodies: StatusResponses = convergence?.state === 'apart' ? convergence.bodies : new Map();
+  const [node] = silentNodes(bodies);
+  if (node === undefined) return `\`converged\` of ${system.from} may compare values that differ from node to node`;
+  const failure = bodies.failures?.get(node);
+  const probe = failure === undefined ? '' : ` (${quoteFailure(failure)})`;
+  return `${node} gave no answer when asked for its status${probe}. Give ${system.from} a \`status\` that the nodes answer; the default is GET /status`;
 }
 
 /**

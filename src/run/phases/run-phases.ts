@@ -34,6 +34,7 @@ import {
 import { knownReasonOf } from '../../findings/index.ts';
 import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
 import type { ClientProgram } from '../client-program/client-program.ts';
+import { UnsentRequests } from '../client-program/unsent-requests.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { ReadBack } from '../clients/read-back.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
@@ -46,7 +47,7 @@ import { timesUnableToServe, timesWithoutLoad } from '../record/unable-to-serve.
 import { FinalChecks } from './final-checks.ts';
 import { KnownHangs } from './known-hangs.ts';
 import { refuseLeftoverData } from './leftover-data.ts';
-import { type LivenessEvidence, livenessRemarks } from './liveness.ts';
+import { type LivenessEvidence, leaveUndecided, livenessRemarks } from './liveness.ts';
 import {
   awaitConvergence,
   checkMajorityAvailability,
@@ -63,7 +64,7 @@ import { QueryControls } from './query-controls.ts';
 import { writeGoals } from './recovery.ts';
 import { RecoveryChecks } from './recovery-checks.ts';
 import { startNodes } from './start-nodes.ts';
-import { awaitHealth, describeOverlooked } from './statuses.ts';
+import { askNodes, awaitHealth, describeOverlooked, silentNodes } from './statuses.ts';
 
 export interface RunPhasesOptions extends NodeWatchOptions {
   /** Receives messages from clients to the person who configured them. */
@@ -117,6 +118,7 @@ export interface RunPhases {
 
 /** An interrupted run waits at most this long for its faults to end. A node that restarts may not be ready for minutes. */
 const INTERRUPTED_HEAL_MAX_MS = 15_000;
+const JUST_ANSWERED_MS: Ms = 100;
 
 /**
  * Runs the phases in the time of their cluster. Calls `begun` when the nodes start, and `done` once, when nothing of the phases runs any
@@ -150,6 +152,7 @@ class Phases implements RunPhases {
   readonly #nemesis: Nemesis;
   readonly #threads: ReturnType<typeof openThreads>;
   readonly #readBack: ReadBack;
+  readonly #unsent: UnsentRequests;
   readonly #activity: Activity;
   readonly #watch: NodeWatch;
   readonly #outages: Outages;
@@ -188,13 +191,16 @@ class Phases implements RunPhases {
       failed: (error) => this.#finish(error),
       ...defined({ failoverMaxMs, epochName: leadingEpochName(system), faults: system.catalog.faults }),
       whoServes,
+      isNodeSilent: (node, found) => this.#isNodeSilent(node, found),
     });
     const activity = this.#watchActivity();
     this.#activity = activity;
     this.#evidence.hasAnswered = (node) => activity.hasAnswered(node);
     this.#readBack = new ReadBack(plan, options.workload, cluster.clock);
+    this.#unsent = new UnsentRequests(plan, cluster);
     this.#threads = openThreads({
       ...options,
+      unsent: this.#unsent,
       readBack: this.#readBack,
       loadGate: this.#nemesis.loadGate,
       note(note) {
@@ -356,6 +362,14 @@ class Phases implements RunPhases {
     return !hasBegun && this.#watch.deaths.length === 0;
   }
 
+  /** A node that has just answered a client is not asked, so that a fault on a busy node begins at once. */
+  #isNodeSilent(node: NodeId, done: (isSilent: boolean) => void): void {
+    const { cluster, system } = this.#options;
+    const isAnswering = this.#activity.hasRespondedSince(node, Math.max(0, cluster.clock.now() - JUST_ANSWERED_MS));
+    if (isAnswering || this.#evidence.togetherAtStart !== true) return done(false);
+    askNodes(cluster, system, [node], (bodies) => done(silentNodes(bodies).length > 0));
+  }
+
   #startOptions(node: NodeId): StartOptions {
     const { args, config, variants } = this.#options.plan.system;
     const timeoutFactor = this.#phase === 'heal' && this.#interrupted === undefined ? this.#timeoutFactor() : 1;
@@ -460,6 +474,7 @@ class Phases implements RunPhases {
     checkMajorityAvailability(check, (result) => {
       if (this.#over) return;
       this.#evidence.majority ??= result;
+      if (result.state === 'stuck') this.#unsent.majorityFailed(majorityNodes(plan.system.nodes, core));
       this.#heal();
     });
   }
@@ -597,7 +612,7 @@ class Phases implements RunPhases {
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
     const faults = markedIfOutside(this.#nemesis.reports(), plan, system);
     remarks.push(...remarksOnFaults(faults, system, this.#lagsOutside));
-    const liveness = this.#recovery.liveness(evidence);
+    const liveness = this.#withoutUnsent(this.#recovery.liveness(evidence));
     const ofScenarios = this.#faults.verdict(faults, this.#majorityResult(plan, liveness));
     this.#done({
       faults,
@@ -610,6 +625,13 @@ class Phases implements RunPhases {
       remarks: [...livenessRemarks(evidence), ...ofScenarios.remarks, ...remarks],
       ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
     });
+  }
+
+  #withoutUnsent(liveness: CheckerResult): CheckerResult {
+    const findings = liveness.findings.filter((finding) => !this.#unsent.explains(finding));
+    if (findings.length === liveness.findings.length) return liveness;
+    const what = 'the client program stopped answering, and had not sent those requests to the nodes, so they are not blamed';
+    return leaveUndecided(findings, `${what}. The program or its driver may hang: see logs/client-program.log`);
   }
 
   /** A majority that was not asked because the load was cut short, or that is known not to serve, cannot meet its goal. */

@@ -3,6 +3,7 @@ import type { CheckerResult, FaultlineError, Finding, Plan, ResolvedSystem, Work
 import { guardWorkload } from '../../system/index.ts';
 import { guardResolved, type Reading, type RunMoment, TypeErrors } from '../../system/resolve.ts';
 import { catchingUncaught } from '../uncaught.ts';
+import { leaveUndecided } from './liveness.ts';
 import type { RunPhasesResult } from './phases-result.ts';
 import type { RunPhases } from './run-phases.ts';
 
@@ -101,10 +102,4 @@ function canCause({ node, operation }: Reading, { rule, evidence, ...finding }: 
     default:
       return true;
   }
-}
-
-/** The result of the check of liveness, if it cannot rule out more than these findings. */
-function leaveUndecided(findings: readonly Finding[], reason: string): CheckerResult {
-  if (findings.length === 0) return { verdict: 'unknown', reason, findings };
-  return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings, undecided: reason };
 }

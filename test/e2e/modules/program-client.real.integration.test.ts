@@ -65,6 +65,41 @@ it('an attempt that times out is abandoned, and its late answer is dropped', asy
   expect(readOfRun('history.jsonl')).not.toContain('never written');
 });
 
+const impatient = { timeLimit: '500ms', attemptTimeout: '200ms', operationTimeout: '200ms', finalReads: '1s', limits: { minOk: 5 } };
+
+it('a program that stops sending is not held against the node', async () => {
+  const { code, output } = await run('stuck', { atRequest: 'if (count > 10) return' }, impatient);
+  expect(code, output).toBe(2);
+  expect(output).toContain('had not sent those requests to the nodes');
+});
+
+it('a node that hangs is a violation, even if the program waits for it and sends no more', async () => {
+  const system = { atRequest: 'if (count > 11) return', server: { atOperation: 'if (count > 10) return' } };
+  const { code, output } = await run('waits', system, impatient);
+  expect(code, output).toBe(1);
+  expect(output).toContain('answered no client');
+});
+
+it('a program may write null for each field that it does not set', async () => {
+  const atRequest = `
+    const unset = { value: null, error: null, seen: null, hint: null, node: null };
+    const store = (globalThis.store ??= new Map());
+    const found = store.get(request.key) ?? null;
+    if (request.f === 'cas' && found !== request.value[0]) return answer({ ...unset, type: 'error', error: 'precondition-failed' });
+    if (!request.readOnly) store.set(request.key, request.f === 'cas' ? request.value[1] : request.value);
+    return answer({ ...unset, type: 'ok', value: found })`;
+  const workload = { name: 'register', keys: 1, mix: { read: 20, write: 40, cas: 40 } };
+  const { code, output } = await run('unset', { atRequest, fields: "operations: ['read', 'write', 'cas']" }, { ...short, workload });
+  expect(code, output).toBe(0);
+  expect(readOfRun('history.jsonl')).toContain('precondition-failed');
+});
+
+it('the version is that of the program which --env chooses', async () => {
+  const fields = "version: () => ({ file: 'sh', args: ['-c', 'echo small $CHANNEL $TOKEN'], env: { CHANNEL: 'stable' } })";
+  await run('version', { fields }, { ...short, timeLimit: '100ms' }, '--env', 'CHANNEL=beta', '--env', 'TOKEN=sesame');
+  expect(JSON.parse(readOfRun('verdict.json')).systemVersion).toBe('small beta ***');
+});
+
 const lastWords = "console.error('last words')";
 
 it.each<[string, ProgramSystem, RegExp]>([
