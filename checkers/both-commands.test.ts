@@ -167,6 +167,13 @@ it("the value of an ok counts in Jepsen's format, also in a long file, and in no
   expect(compare(jsonl([...call('write', 1, { value: 101 }), ...call('read', null, { value: 101 })]), 'register')).toBe('invalid');
 });
 
+it('the value of an ok counts in the order of times too', () => {
+  const seconds = [5, 6, 1, 7];
+  const lines = (edn([['write', '1', '101']]) + edn([['read', 'nil', '101']]).replaceAll(':process 0', ':process 1')).trim().split('\n');
+  const timed = lines.map((line, i) => line.replace('}', `, :time ${seconds[i]}000000000}\n`));
+  expect(compare(timed.join(''), 'register')).toBe('valid');
+});
+
 it('a put that returns what appends have made does not explain a stale get', () => {
   const steps: Step[] = [
     ['append', '"a"', '"a"'],

@@ -7,8 +7,7 @@
 import { canonical, equal } from '../canonical.ts';
 import { inLines } from '../formats/answers.ts';
 import type { RecordedHistory } from '../formats/records.ts';
-import type { HistoryEvent } from '../history.ts';
-import { changed } from './vocabulary.ts';
+import type { HistoryEvent, ParsedEvent } from '../history.ts';
 
 const writes: readonly string[] = ['write', 'put', 'cas'];
 const reads: readonly string[] = ['read', 'get'];
@@ -25,15 +24,25 @@ type EventAt = (position: number) => HistoryEvent;
 
 /** Returns `read` itself if no value is replaced. */
 export function withCompletedValues(read: RecordedHistory, init: unknown): RecordedHistory {
-  const { events, lines } = read;
-  const found = completedValues(events.length, (position) => events[position] as HistoryEvent, init);
-  if (found.length === 0) return read;
-  const values = new Map<HistoryEvent | undefined, unknown>();
-  for (const { invoke, complete, value } of found) values.set(events[invoke], value).set(events[complete], value);
-  const where = inLines(found.map(({ complete }) => lines[complete]));
+  const { events, replaced } = replaceValues(read.events, init);
+  if (replaced.length === 0) return read;
+  const where = inLines(replaced.map(({ complete }) => read.lines[complete]));
   const warning = `the value of an ok replaces that of its call, because a read returns it and no call wrote it (${where})`;
-  const completed = changed(read, (event) => (values.has(event) ? { ...event, value: values.get(event) } : event));
-  return { ...completed, warnings: [...read.warnings, warning] };
+  const completed = { ...read, events, warnings: [...read.warnings, warning] };
+  const byTime = read.doubts?.byTime;
+  if (byTime === undefined) return completed;
+  return { ...completed, doubts: { ...read.doubts, byTime: { ...byTime, events: replaceValues(byTime.events, init).events } } };
+}
+
+function replaceValues(recorded: readonly ParsedEvent[], init: unknown): { events: ParsedEvent[]; replaced: Completed[] } {
+  const at = (position: number): ParsedEvent => recorded[position] as ParsedEvent;
+  const replaced = completedValues(recorded.length, at, init);
+  const events = [...recorded];
+  for (const { invoke, complete, value } of replaced) {
+    events[invoke] = { ...at(invoke), value };
+    events[complete] = { ...at(complete), value };
+  }
+  return { events, replaced };
 }
 
 /** The writes whose value is replaced, each with the new one. */
