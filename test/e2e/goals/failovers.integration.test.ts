@@ -1,18 +1,12 @@
 /** The default run and the runs of a budget, on the simulated reference Raft. */
 import { expect, it } from 'vitest';
-import { drawPlan, type ExploreStrategy } from '../../../src/campaign/index.ts';
+import { drawPlan } from '../../../src/campaign/index.ts';
 import { planCampaign } from '../../../src/cli/options/plan-runs.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import { possibleFaults } from '../../../src/core/index.ts';
 import { resolvePlan, simulateRun } from '../../../src/run/index.ts';
 import { parsePlan } from '../../../src/suite/index.ts';
-
-async function simulate(bug: string[], seed: number, strategy: ExploreStrategy = 'random') {
-  const { entries, systems } = await subjectWithoutPlans(undefined, { bug }, 'simulated');
-  const [expansion] = entries.map((entry) => drawPlan(entry, seed, strategy, {}, systems));
-  if (expansion === undefined) throw new Error('expected an entry');
-  return simulateRun({ expansion, reproduce: () => '' });
-}
+import { simulate } from './test-default-run.ts';
 
 it.each([
   ['random', 1],
@@ -23,25 +17,6 @@ it.each([
   expect(verdict.goals?.find(({ id }) => id === 'stale-leader-returns/cluster')).toHaveProperty('evidence');
   const stored = resolvePlan(parsePlan(JSON.stringify(plan), 'plan.json'));
   expect(simulateRun({ expansion: stored, reproduce: () => '' }).verdict.digest).toBe(verdict.digest);
-});
-
-it.each([
-  ['leader-read-unconfirmed', 'linearizability'],
-  ['answer-by-index', 'linearizability'],
-  ['read-before-first-commit', 'linearizability'],
-  ['log-not-compared', 'linearizability'],
-  ['pre-votes-counted', 'raft-safety'],
-  ['unknown-reported-as-failed', 'linearizability'],
-  ['refusal-counted-as-match', 'liveness'],
-])('finds %s by %s', async (bug, checker) => {
-  const { verdict } = await simulate([bug], 1);
-  expect(verdict.results[checker]?.verdict).toBe('invalid');
-});
-
-// These also need the right node to win an election.
-it.each(['longer-log-wins', 'late-votes-counted'])('finds %s in most runs', async (bug) => {
-  const runs = await Promise.all([1, 2, 3].map((seed) => simulate([bug], seed)));
-  expect(runs.filter(({ verdict }) => verdict.outcome === 'violation').length).toBeGreaterThanOrEqual(2);
 });
 
 it('passes a run of a budget in which most drawn faults meet nothing', async () => {
@@ -60,12 +35,6 @@ it('keeps the limit on idle faults that a suite declares', async () => {
   const declaring = entries.map((entry) => ({ ...entry, limits: { ...entry.limits, maxIdleFaults: 0.1 } }));
   const plans = declaring.map((entry) => drawPlan(entry, 1_010_107, 'deep', { keepSuite: true }, systems).plan);
   expect(plans).toMatchObject([{ limits: { maxIdleFaults: 0.1 } }]);
-});
-
-it('varies the order of the scenarios within a budget', async () => {
-  const runs = await Promise.all([5, 10, 15].map((seed) => simulate([], seed, 'deep')));
-  const secondScenarios = runs.map(({ verdict }) => [...new Set(verdict.faults.map(({ scenario }) => scenario))][1]);
-  expect(new Set(secondScenarios).size).toBeGreaterThan(1);
 });
 
 async function runsOfBudget(options: object) {

@@ -1,0 +1,28 @@
+/** The searches of the default run and of a budget, on the simulated reference Raft. */
+import { expect, it } from 'vitest';
+import { simulate } from './test-default-run.ts';
+
+it.each([
+  ['leader-read-unconfirmed', 'linearizability'],
+  ['answer-by-index', 'linearizability'],
+  ['read-before-first-commit', 'linearizability'],
+  ['log-not-compared', 'linearizability'],
+  ['pre-votes-counted', 'raft-safety'],
+  ['unknown-reported-as-failed', 'linearizability'],
+  ['refusal-counted-as-match', 'liveness'],
+])('finds %s by %s', async (bug, checker) => {
+  const { verdict } = await simulate([bug], 1);
+  expect(verdict.results[checker]?.verdict).toBe('invalid');
+});
+
+// These also need the right node to win an election.
+it.each(['longer-log-wins', 'late-votes-counted'])('finds %s in most runs', async (bug) => {
+  const runs = await Promise.all([1, 2, 3].map((seed) => simulate([bug], seed)));
+  expect(runs.filter(({ verdict }) => verdict.outcome === 'violation').length).toBeGreaterThanOrEqual(2);
+});
+
+it('varies the order of the scenarios within a budget', async () => {
+  const runs = await Promise.all([5, 10, 15].map((seed) => simulate([], seed, 'deep')));
+  const secondScenarios = runs.map(({ verdict }) => [...new Set(verdict.faults.map(({ scenario }) => scenario))][1]);
+  expect(new Set(secondScenarios).size).toBeGreaterThan(1);
+});
