@@ -11,9 +11,11 @@ const system = 'pbft';
 /** Bugs that a few seeds find. `faultline bugs run --system pbft` searches for all of them. */
 const soonFound = plantedBugs.filter(({ name }) => ['small-quorum', 'slots-skipped', 'prepared-forgotten'].includes(name));
 
-function runPlan(name: string) {
+function runPlan(name: string, bug?: string) {
   const { plan } = expandEntry(directedEntry(system, name, name), 1);
-  return simulateRun({ expansion: resolvePlan({ ...plan, world: 'simulated' }), reproduce: () => '' }).verdict;
+  const variants = bug === undefined ? {} : Object.fromEntries(plan.system.nodes.map((node) => [node, bug]));
+  return simulateRun({ expansion: resolvePlan({ ...plan, system: { ...plan.system, variants }, world: 'simulated' }), reproduce: () => '' })
+    .verdict;
 }
 
 describe('PBFT', () => {
@@ -34,6 +36,12 @@ describe('PBFT', () => {
     const [first] = results['agreement']?.findings ?? [];
     expect(first).toMatchObject({ rule: 'one-per-slot', node: 'n1' });
     expect(first?.message).toMatch(/n1 contradicted itself: it sent n2 and n4 its pre-prepare for batch \w+, but n3 one for batch \w+\./);
+  });
+
+  it('keeps a committed batch through a power cut during slow syncs, unless repeated votes overtake the disk', () => {
+    const name = 'repeats-not-durable';
+    expect(runPlan(name).outcome).toBe('pass');
+    expect(foundIn(runPlan(name, name))).toContain('agreement/committed-kept');
   });
 
   // A primary that lied had proposed a batch again in another slot, which one replica executed. Nobody waits for such a slot.

@@ -462,15 +462,25 @@ export class PbftNode implements ProtocolNode<Message> {
     this.#sendAll({ type: 'progress', view, isActive, executed: this.#state.executed, stable: stable.slot });
     const waiting = this.#requests.overdue(this.#config.batchSize);
     if (waiting.length > 0) this.#sendAll({ type: 'request', requests: waiting });
-    if (!isActive) this.#reportPrepared();
+    if (!isActive) this.#repeat(() => this.#reportPrepared());
     this.#state.repeat();
+  }
+
+  /** The log shows a vote before it is on disk. So a repeat waits for the disk too, or it would overtake the first message. */
+  #repeat(send: () => void): void {
+    if (this.#rules.repeatsAreDurable) this.#whenDurable(send);
+    else send();
+  }
+
+  #resend(to: NodeId, message: Message): void {
+    this.#repeat(() => this.#env.send(to, message));
   }
 
   /** Sends what another replica lacks. One that has made progress since its last report needs no help. */
   #onProgress(from: NodeId, { view, isActive, executed, stable }: Extract<Message, { type: 'progress' }>): void {
     const own = this.#log;
     if (own.newView !== undefined && own.isActive && (view < own.view || (view === own.view && !isActive)))
-      this.#env.send(from, { type: 'new-view', ...own.newView });
+      this.#resend(from, { type: 'new-view', ...own.newView });
     if (stable < own.stable.slot) this.#env.send(from, { type: 'stable', ...own.stable });
     const standsStill = this.#progress.get(from) === executed;
     this.#progress.set(from, executed);
@@ -489,10 +499,11 @@ export class PbftNode implements ProtocolNode<Message> {
     if (proposal === undefined || proposal.view !== view || !isActive) return;
     const requests = batches.get(proposal.digest);
     const { digest } = proposal;
-    if (this.#isPrimary && requests !== undefined) this.#env.send(from, { type: 'pre-prepare', ...proposal, requests });
+    if (this.#isPrimary && requests !== undefined) this.#resend(from, { type: 'pre-prepare', ...proposal, requests });
+    // A replica counts its own prepare only once that is on disk.
     const own = prepares.find((vote) => vote.node === this.#env.node && vote.view === view);
     if (own !== undefined) this.#env.send(from, { type: 'prepare', view, slot: number, digest, signature: own.signature });
-    if (prepared?.view === view && this.#rules.keepsVotes) this.#env.send(from, { type: 'commit', view, slot: number, digest });
+    if (prepared?.view === view && this.#rules.keepsVotes) this.#resend(from, { type: 'commit', view, slot: number, digest });
   }
 
   /** If so many replicas have executed a batch that one of them is correct, it is the right one. */

@@ -1,5 +1,8 @@
-import type { DirectedPlan, FaultStep, Ms } from '../../src/core/index.ts';
+import type { DirectedPlan, FaultStep, Ms, When } from '../../src/core/index.ts';
 import type { Lie } from './liar.ts';
+
+/** The first batch after `f1` may have been prepared before it. */
+const committedByPrimary: When = { event: 'committed', match: { node: 'n1' }, occurrence: 2, after: 'f1' };
 
 /** Directed plans for what the protocol does not promise, and for the bugs that drawn plans rarely reach. */
 export const plans: Readonly<Record<string, DirectedPlan>> = {
@@ -15,6 +18,21 @@ export const plans: Readonly<Record<string, DirectedPlan>> = {
     config: { requestTimeoutMs: 10, progressMs: 25 },
     phases: { safetyMs: 3000 },
     faults: [],
+  },
+  'repeats-not-durable': {
+    description:
+      'The syncs of the backups take longer than a retransmission. All replicas lose power when the primary has committed a batch, and the backups go on without it.',
+    nodeCount: 4,
+    config: { requestTimeoutMs: 2000, progressMs: 25 },
+    phases: { safetyMs: 8000 },
+    limits: { minOkDuringFaults: 1 },
+    faults: [
+      { id: 'f1', kind: 'slow-disk', target: ['n2', 'n3', 'n4'], latencyMs: 300, when: { atMs: 500 }, forMs: 3000 },
+      { id: 'f2', kind: 'power-cut', target: ['n2', 'n3', 'n4'], when: committedByPrimary, forMs: 100 },
+      { id: 'f3', kind: 'power-cut', target: ['n1'], when: committedByPrimary, forMs: 4500 },
+      // Otherwise the backups would prepare the same batch again, before they change the view.
+      { id: 'f4', kind: 'drop', from: ['n2', 'n3'], to: ['n2', 'n3', 'n4'], when: committedByPrimary, forMs: 2500 },
+    ],
   },
   collusion: {
     description:

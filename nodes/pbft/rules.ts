@@ -92,6 +92,8 @@ export interface Rules {
   readonly checksRequests: boolean;
   /** Is a vote on disk before it is sent? */
   readonly votesAreDurable: boolean;
+  /** Is a vote also on disk before it is repeated for a replica that stands still? */
+  readonly repeatsAreDurable: boolean;
   /** Is a request executed only once, however often it is ordered? */
   readonly executesOnce: boolean;
   /** Are reads ordered like writes? */
@@ -124,6 +126,7 @@ export const correctRules: Rules = {
   checkpointSigners: quorumOf,
   checksRequests: true,
   votesAreDurable: true,
+  repeatsAreDurable: true,
   executesOnce: true,
   ordersReads: true,
   joinsOthers: true,
@@ -273,6 +276,15 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
     source: 'Jepsen on Tendermint 0.10.2 (its log lost votes in a crash); teaching code that writes nothing to disk',
     foundBy: ['agreement/one-vote'],
     replaces: { votesAreDurable: false },
+  },
+  {
+    name: 'repeats-not-durable',
+    description: 'A vote waits for the disk, but its retransmission does not, so a power cut can erase a vote that others have counted.',
+    breaks: keptForEver,
+    needs: 'syncs that take longer than a retransmission, and then a power cut',
+    source: 'an earlier version of this PBFT, in which `faultline sim` found it',
+    foundBy: ['agreement/committed-kept', 'agreement/one-vote'],
+    replaces: { repeatsAreDurable: false },
   },
   {
     name: 'executed-twice',
