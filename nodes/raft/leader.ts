@@ -29,6 +29,8 @@ export class Leader {
   readonly #state: RaftState;
   readonly #listener: LeaderListener;
   readonly #peers = new Map<NodeId, Peer>();
+  /** The round in which each removed peer left. It may return without its log, so its replies up to that round say nothing any more. */
+  readonly #leftInRound = new Map<NodeId, number>();
   #heartbeat: EnvTimer | undefined;
   #round = 0;
   /** When the rounds began that a majority has not answered yet; the first is `#confirmedRound` + 1. */
@@ -74,6 +76,7 @@ export class Leader {
       if (peer === undefined || nodes.includes(node)) continue;
       if (!this.#sendEntries(node, peer)) this.#sendHeartbeat(node, peer);
       this.#peers.delete(node);
+      this.#leftInRound.set(node, this.#round);
     }
     // A round may have waited only for peers that have left.
     this.#confirm();
@@ -94,6 +97,7 @@ export class Leader {
     if (this.#heartbeat !== undefined) this.#state.env.cancel(this.#heartbeat);
     this.#heartbeat = undefined;
     this.#peers.clear();
+    this.#leftInRound.clear();
     this.#endTransfer();
   }
 
@@ -193,6 +197,7 @@ export class Leader {
   onReply(from: NodeId, reply: AppendReply): void {
     const peer = this.#peers.get(from);
     if (peer === undefined || !this.#state.rules.isCurrentReply(reply.term, this.#state.term)) return;
+    if (reply.round <= (this.#leftInRound.get(from) ?? -1)) return;
     peer.heard(this.#state.env.now());
     peer.round = Math.max(peer.round, Math.min(reply.round, this.#round));
     if (reply.success) this.#onSuccess(peer, reply);
@@ -205,6 +210,8 @@ export class Leader {
   onSnapshotReply(from: NodeId, reply: SnapshotReply): void {
     const peer = this.#peers.get(from);
     if (peer === undefined || reply.term !== this.#state.term) return;
+    // This reply has no round. It is from before a removal if the peer has got no part since.
+    if (!peer.wasSentPart) return;
     peer.heard(this.#state.env.now());
     peer.answeredPart(reply.index, reply.nextPart);
     this.#state.snapshotAnsweredAt = peer.heardAt;

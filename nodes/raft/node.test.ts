@@ -2,9 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { checkTrace } from '../../checkers/raft-safety/test-scenario-cluster.ts';
 import { drawInteger, drawItem, drawUnit, type Json, type Response, type TraceEvent } from '../../src/core/index.ts';
+import { stampMessage } from '../../src/runtime/index.ts';
 import type { StateMachine } from '../../src/state-machine/index.ts';
 import { raftNodeRules } from './bugs.ts';
 import type { Members } from './members.ts';
+import { type Message, messageCodec } from './messages.ts';
 import { correctRules, type Rules } from './rules.ts';
 import { TestWorld } from './test-world.ts';
 
@@ -51,6 +53,25 @@ describe('a cluster of three', () => {
     const follower = world.nodes.find((node) => node !== leader) as string;
     world.run(200);
     expect(put(world, follower, 'a', 1)).toMatchObject({ status: 503, body: { error: 'not-leader', leader } });
+  });
+
+  it('ignores late copies of the replies that a follower sent before it was removed, because it may return without its log', () => {
+    const world = new TestWorld({ seed: 1, nodes: 3 });
+    const leader = elect(world);
+    const follower = world.nodes.find((node) => node !== leader) as string;
+    put(world, leader, 'a', 1);
+    const staying = world.nodes.filter((node) => node !== follower);
+    expect(call(world, leader, 'POST', '/admin/members', { voters: staying, learners: [] })?.status).toBe(200);
+    world.kill(follower);
+    world.run(1000);
+    expect(call(world, leader, 'POST', '/admin/members', { voters: staying, learners: [follower] })?.status).toBe(200);
+    const term = Number(world.status(leader)['term']);
+    const copies: Message[] = [
+      { type: 'append-reply', term, success: true, matchIndex: 2, previousIndex: 1, conflictTerm: null, conflictIndex: 0, round: 1 },
+      { type: 'snapshot-reply', term, index: 2, nextPart: 2, matchIndex: 2 },
+    ];
+    for (const copy of copies) world.deliver(follower, leader, stampMessage(messageCodec.encode(copy), 1, 1));
+    expect(world.status(leader)['peers']).toMatchObject({ [follower]: { matchIndex: 0 } });
   });
 
   it('answers a failed compare-and-swap with the current value', () => {

@@ -19,6 +19,7 @@ export class Peer {
   round = 0;
   /** The part of the snapshot to send next, if the peer lacks entries that only the snapshot has. */
   part: { readonly index: number; readonly next: number } | undefined;
+  wasSentPart = false;
   /** How often the peer left an append unanswered. */
   timeouts = 0;
   /** How often the current part of the snapshot was sent again. */
@@ -57,6 +58,7 @@ export class Peer {
   }
 
   sentPart(now: number): void {
+    this.wasSentPart = true;
     this.#wait(this.nextIndex - 1, now);
   }
 
