@@ -206,6 +206,12 @@ export const defaultSimulation: SimulationPlan = {
   clocks: {},
 };
 
+/** How late the simulated network may deliver the second copy of a message. So long, the heartbeats of a lost leader may still arrive. */
+export function lateCopiesMsOf({ simulation = defaultSimulation }: Pick<Plan, 'simulation'>): Ms {
+  const { duplicateProbability, duplicateWithinMs = 0 } = simulation.network;
+  return duplicateProbability > 0 ? duplicateWithinMs : 0;
+}
+
 /** One operation of a client, given in full instead of being drawn. Shrinking works on these. */
 export interface ScriptedOperation extends Operation {
   /** Client thread, from 0. */

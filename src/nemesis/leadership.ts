@@ -16,7 +16,8 @@ import type { Proof } from './active-fault.ts';
 
 /**
  * The leader, according to the nodes' reports: the node that was last elected in the highest epoch. A report belongs to one boot, so a
- * leader that was killed no longer leads, even if its last reports are read after its death.
+ * leader that was killed no longer leads, even if its last reports are read after its death. Nodes that store nothing
+ * count from the start once all of them have restarted, so an epoch no longer counts when every node has reported a lower one since.
  */
 export interface Leadership {
   observe(observation: NodeObservation): void;
@@ -66,6 +67,10 @@ export function createLeadership(): Leadership {
     return leading.node;
   }
 
+  function isRemembered(epoch: number): boolean {
+    return [...epochs.values()].some((last) => last >= epoch);
+  }
+
   return {
     observe(observation) {
       const { node, boot, role, leads, epoch } = observation;
@@ -75,7 +80,7 @@ export function createLeadership(): Leadership {
       if (boot !== undefined && (last === undefined || boot > last)) lastBoot.set(node, boot);
       if (epoch !== undefined) epochs.set(node, epoch);
       if (leads !== true) return;
-      if (leading?.epoch !== undefined && epoch !== undefined && epoch < leading.epoch) return;
+      if (leading?.epoch !== undefined && epoch !== undefined && epoch < leading.epoch && isRemembered(leading.epoch)) return;
       const current = leader();
       if (!isElected && current !== undefined && current !== node && elections.leads(current)) return;
       leading = { node, boot: boot ?? last ?? firstBoot, epoch };
@@ -122,7 +127,7 @@ export function beginAbsence(spec: FaultSpec, othersCanLead: boolean, epochBefor
  * nothing else explains why there is no new leader: the old one was unreachable for several times the longest failover, a majority of the
  * others was up and connected all the time, and no other fault was active. A higher epoch at any later time is accepted, because a slow
  * failover does not mean that the fault is missing. `epochName`: the system's name for an epoch. `failoverMaxMs`: the longest time that its
- * failover takes.
+ * failover takes. `lateCopiesMs`: for so long, the network may still deliver copies of the leader's heartbeats.
  *
  * The effect names the epoch at the end of the fault, and a later one only if that is the proof.
  */
@@ -130,9 +135,9 @@ export function withLeaderProof(
   proof: Proof,
   { epochBefore, epochAtEnd, othersCanLead, disturbed, awayMs }: LeaderAbsence,
   leadership: Leadership,
-  { epochName, failoverMaxMs }: { readonly epochName: string; readonly failoverMaxMs: Ms },
+  { epochName, failoverMaxMs, lateCopiesMs }: { readonly epochName: string; readonly failoverMaxMs: Ms; readonly lateCopiesMs: Ms },
 ): Proof {
-  const isExpected = othersCanLead && !disturbed && awayMs > failoversAllowed * failoverMaxMs;
+  const isExpected = othersCanLead && !disturbed && awayMs - lateCopiesMs > failoversAllowed * failoverMaxMs;
   let epochAfter = epochAtEnd ?? leadership.highestEpoch() ?? epochBefore;
   if (isExpected && epochAfter <= epochBefore) epochAfter = leadership.nextEpoch(epochBefore) ?? epochAfter;
   const effect: JsonObject = { ...proof.effect, [`${epochName}Before`]: epochBefore, [`${epochName}After`]: epochAfter };

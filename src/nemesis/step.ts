@@ -33,6 +33,8 @@ export interface StepContext extends ResolveContext {
   readonly replicas: ReplicaReports;
   /** The longest time that a failover takes. */
   readonly failoverMaxMs: Ms;
+  /** How late the simulated network may deliver the second copy of a message. */
+  readonly lateCopiesMs: Ms;
   /** The system's name for an epoch. */
   readonly epochName: string;
   readonly whoServes: WhoServes;
