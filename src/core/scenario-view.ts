@@ -33,7 +33,7 @@ export interface FullScenarioView extends ScenarioView {
   /** The plan as it was given. */
   readonly plan: Plan;
   /** The services that keep running. Each is always the same object. */
-  readonly services: readonly ServiceView[];
+  readonly services: FindsServices & readonly ServiceView[];
   /** Those of them that promise to replace their leader. */
   readonly clusters: readonly ServiceView[];
   /** Whether each service says in `whoServes` which of its nodes it needs. */
@@ -84,6 +84,16 @@ export interface FullScenarioView extends ScenarioView {
   effectiveFaults(kind: string): RecordedFault[];
   /** Its outcome is undefined until it has ended, and `unavailable` if so many disks were lost that no majority could serve. */
   majorityPhase(): { readonly stops: readonly CoreStop[]; readonly outcome: 'served' | 'failed' | 'unavailable' | undefined };
+}
+
+/** Lets a list of `ServiceView` be searched for the service that `run` gets, whose type has only `name` and `nodes`. */
+interface FindsServices {
+  includes(service: ScenarioService, fromIndex?: number): boolean;
+  indexOf(service: ScenarioService, fromIndex?: number): number;
+  lastIndexOf(service: ScenarioService, fromIndex?: number): number;
+  filter<Kept extends ServiceView>(keeps: (service: ServiceView, index: number, all: readonly ServiceView[]) => service is Kept): Kept[];
+  filter(keeps: (service: ServiceView, index: number, all: readonly ServiceView[]) => unknown): FindsServices & ServiceView[];
+  slice(start?: number, end?: number): FindsServices & ServiceView[];
 }
 
 /** @experimental What the nodes report of their replicas. */

@@ -188,6 +188,28 @@ describe('a project that installed only faultline', () => {
     expect([stdout, stderr]).toEqual(['inconclusive\n', '']);
   });
 
+  it("can search the services of a scenario's view for a plain service, and still has their experimental fields", () => {
+    const lines = [
+      "import { defineScenario, type ScenarioService } from 'faultline/system';",
+      "const plain: ScenarioService = { name: 'db', nodes: ['n1'] };",
+      "export const scenario = defineScenario({ name: 'search', uses: [], *run(service, { view, cluster }) {",
+      '  const { services } = view;',
+      '  const found: number[] = [services.indexOf(service), services.lastIndexOf(plain), services.slice(1).indexOf(service)];',
+      '  let replicated = services.filter(({ failoverMs }) => failoverMs !== undefined);',
+      '  if (!replicated.includes(service)) replicated = [...services];',
+      '  let chosen = services;',
+      '  chosen = view.clusters;',
+      '  let other = service;',
+      '  other = plain;',
+      '  const { oneOf } = yield* cluster(other);',
+      '  const targets: string[] = [oneOf(chosen).target(), oneOf(replicated).id, ...[...new Set(services)].map(({ id }) => id)];',
+      '  // @ts-expect-error a name is no service',
+      "  return [found, targets, services.includes('db')];",
+      '} });',
+    ];
+    expect(compile('scenario.mts', lines)).toEqual([0, '']);
+  });
+
   function compile(name: string, lines: readonly string[]): readonly [status: number | null, output: string] {
     writeFileSync(join(project, name), lines.join('\n'));
     const options = { module: 'nodenext', target: 'es2022', strict: true, types: [] };
