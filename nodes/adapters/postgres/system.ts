@@ -42,7 +42,7 @@ export const postgres: System = defineSystem({
     return body['standby'] === true ? { role: 'standby', leads: false } : { role: 'primary', leads: true, epoch: Number(body['timeline']) };
   },
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'txn', 'transfer'],
-  otherWorkloads: ['kv', 'set'],
+  otherWorkloads: ['register', 'kv', 'set'],
   faults: { failover },
   defaultFaults: ['partition-isolate', 'kill', 'pause', 'failover', 'power-cut'],
   plans,

@@ -13,7 +13,7 @@ import {
   worldFor,
   worldNamed,
 } from '../../core/index.ts';
-import { faultSupport, type SystemRef } from '../../run/index.ts';
+import { checkerNames, faultSupport, type SystemRef, workloadsFor } from '../../run/index.ts';
 import { type OpenKey, type SuiteEntry, shippedSuite } from '../../suite/index.ts';
 import type { SubjectFlags } from './options.ts';
 
@@ -81,4 +81,22 @@ export function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: W
 function faultsOfAttachment({ attachment, catalog: { faults = {} } }: ResolvedSystem, nodeCount: number): string[] {
   const named = attachment === undefined ? [] : [...Object.keys(attachment.faults), ...attachment.moduleFaults];
   return named.filter((name) => Object.hasOwn(faults, name) && !isForScenarios(faults[name]) && (faults[name]?.minNodes ?? 1) <= nodeCount);
+}
+
+/**
+ * For an entry whose workload the user has not chosen. `linearizability` needs a model, so if the chosen checkers have it and the
+ * workload has none, the system's first workload that has all of these checkers runs instead.
+ */
+export function withCheckableWorkload(entry: SuiteEntry, systems: Systems): SuiteEntry {
+  const { checkers = [] } = entry;
+  const system = findSystem(systems, entry.system);
+  if (system === undefined || !checkers.includes('linearizability')) return entry;
+  const known = workloadsFor(system);
+  if (known.get(entry.workload.name)?.model !== undefined) return entry;
+  const { workloads = [], otherWorkloads = [], checkers: ofSystem } = system.catalog;
+  const fitting = [...workloads, ...otherWorkloads.flatMap((name) => known.get(name) ?? [])].find((workload) => {
+    const usual = checkerNames([...workload.checkers, ...ofSystem]);
+    return workload.model !== undefined && checkers.every((name) => usual.includes(name));
+  });
+  return fitting === undefined ? entry : { ...entry, workload: { name: fitting.name } };
 }

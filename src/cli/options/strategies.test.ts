@@ -82,3 +82,23 @@ describe('the pace of drawn faults', () => {
     expect(await plansOf({ ...flags, nemesis: 'kill' })).toMatchObject([{ aims: { durationMs: 1500 } }]);
   });
 });
+
+describe('the workload for the chosen checkers', () => {
+  const workloadOf = async (flags: Partial<RunFlags>, file?: string) => {
+    const { entries } = await subjectWithoutPlans(file, { bug: [], checkers: 'linearizability', ...flags }, 'local');
+    return entries[0]?.workload.name;
+  };
+
+  it('replaces a default workload that has no model', async () => {
+    expect(await workloadOf({ system: 'postgres' })).toBe('register');
+    expect(await workloadOf({ system: 'nats', checkers: 'linearizability,statistics' })).toBe('get-put');
+    expect(await workloadOf({ system: 'nats' }, suite('nemesis: none'))).toBe('get-put');
+  });
+
+  it('keeps a workload that was chosen, that another checker needs, or that nothing can replace', async () => {
+    expect(await workloadOf({ system: 'postgres', workload: 'list-append' })).toBe('list-append');
+    expect(await workloadOf({}, suite('system: postgres, workload: list-append, nemesis: none'))).toBe('list-append');
+    expect(await workloadOf({ system: 'postgres', checkers: 'linearizability,list-append' })).toBe('list-append');
+    expect(await workloadOf({ system: 'bully' })).toBe('who-leads');
+  });
+});

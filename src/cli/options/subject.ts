@@ -66,7 +66,7 @@ import {
   systemsOfSuite,
 } from '../../suite/index.ts';
 import { attachmentOf } from './attach.ts';
-import { defaultSuite, withDefaultFaults, withOpenDefaults, withSuitableFaults } from './default-suite.ts';
+import { defaultSuite, withCheckableWorkload, withDefaultFaults, withOpenDefaults, withSuitableFaults } from './default-suite.ts';
 import { findingNamesOf } from './finding-names.ts';
 import { type SubjectFlags, subjectOptions } from './options.ts';
 import { entriesForScenarios, requireScenarioOptions, splitByScenario } from './scenario-entries.ts';
@@ -121,7 +121,11 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
     const completed = isBuiltIn
       ? withOpenDefaults(entry, flags)
       : withDefaultFaults(entry, flags, () => defaultEntry(system ?? entry.system, opened));
-    return withSuitableFaults(overrideEntry(withKnown(completed, known), { ...fewer, ...overrides }, systems), systems, world);
+    const overridden = overrideEntry(withKnown(completed, known), { ...fewer, ...overrides }, systems);
+    // A directed plan has chosen its workload. That of a suite gives way to the default of another system.
+    const isDefault = (isBuiltIn && entry.nemesis.kind === 'random') || overridden.workload !== entry.workload;
+    const checkable = flags.workload === undefined && isDefault ? withCheckableWorkload(overridden, systems) : overridden;
+    return withSuitableFaults(checkable, systems, world);
   });
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
   for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
