@@ -48,13 +48,15 @@ export interface RunSummary {
   readonly explanation?: string;
   /**
    * For a violation: the finding that the headline is about. `kind`: the anomaly, if the checker can determine it. `title`, `rank`
-   * and `advice`: those of the rule.
+   * and `advice`: those of the rule. A broken rule of the nodes often has neither `kind` nor `anomaly`, so one of them comes from the most
+   * severe finding that has it; `borrowed` then names that field.
    */
   readonly leading?: {
     readonly checker: string;
     readonly rule: string;
     readonly kind?: string;
     readonly anomaly?: string;
+    readonly borrowed?: 'kind' | 'anomaly';
     readonly title?: string;
     readonly rank?: number;
     readonly advice?: Advice;

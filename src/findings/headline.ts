@@ -7,6 +7,8 @@ const TITLE_CHARS_MAX = 160;
 /** The parts of a finding that its description uses. */
 type DescribedFinding = Pick<Finding, 'rule' | 'key' | 'evidence' | 'title' | 'about' | 'cause' | 'harm'>;
 
+type Lead = NonNullable<RunSummary['leading']>;
+
 /** One sentence for a finding: the name of the anomaly, what is wrong, with its key and node, and the cause if known. */
 export function describeFinding(finding: DescribedFinding): string {
   const { clause } = finding.cause ?? {};
@@ -51,7 +53,14 @@ export function titleOfFinding({ rule, title, about }: Pick<Finding, 'rule' | 't
 }
 
 /** The part of a finding that a campaign stores, converted to a finding so that it can be described. */
-export function leadAsFinding({ rule, kind, anomaly, title, rank, advice }: NonNullable<RunSummary['leading']>): DescribedFinding {
+export function leadAsFinding(leading: Lead): DescribedFinding {
+  const { rule, title, rank, advice } = leading;
+  const { kind, anomaly } = ownAnomalyOf(leading);
   const about = defined({ anomaly, title, rank, advice });
   return kind === undefined ? { rule, about } : { rule, about, evidence: { anomaly: { kind } } };
+}
+
+/** Leaves out the name that belongs to a later finding. */
+export function ownAnomalyOf({ kind, anomaly, borrowed }: Lead): Pick<Lead, 'kind' | 'anomaly'> {
+  return defined({ kind: borrowed === 'kind' ? undefined : kind, anomaly: borrowed === 'anomaly' ? undefined : anomaly });
 }

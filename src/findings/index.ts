@@ -5,7 +5,7 @@
 export { adviceFor } from './advice.ts';
 export { describeWhen, nameScenarios, withCircumstances } from './circumstances.ts';
 export { describeClientLoss, nodeToBlame } from './consequences.ts';
-export { describeFinding, leadAsFinding, nameOfAnomaly, oneOfEachKind, titleOfFinding } from './headline.ts';
+export { describeFinding, leadAsFinding, nameOfAnomaly, oneOfEachKind, ownAnomalyOf, titleOfFinding } from './headline.ts';
 export { collectFailedNodes, describeFailedNode } from './kinds/crash.ts';
 export { failureKindOf, findingOperations, otherFieldsOf } from './kinds/index.ts';
 export { anomalyKindOf, anomalyNames, describeLoss, wrongAnswerOf } from './kinds/linearizability.ts';

@@ -1,6 +1,6 @@
 /** Tells a group of runs by its first one, in the sentences of that run's own page. */
 import { type DistinctFinding, defined, isKnown, keyOfClass, type RunSummary } from '../../core/index.ts';
-import { describeWhen, nameScenarios } from '../../findings/index.ts';
+import { describeWhen, nameScenarios, ownAnomalyOf } from '../../findings/index.ts';
 import { brief, explainRun, failedNodeLines, formatCount, groupBy, nextStepCommands, plural, type Step } from '../words/index.ts';
 import { type RunGroup, textAfterTitle } from './group-runs.ts';
 import type { FindingGroup, RunRow } from './page-data.ts';
@@ -25,7 +25,7 @@ export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRo
   const { leading } = first;
   const explanation = (leading === undefined && count > 1 ? undefined : first.explanation) ?? explainRun(first);
   const hasOwnSteps = steps.first.length > 0;
-  const isWrongAnswer = leading?.kind !== undefined;
+  const isWrongAnswer = leading !== undefined && ownAnomalyOf(leading).kind !== undefined;
   const text = textAfterTitle(title, brief(explanation, EXAMPLE_CHARS_MAX));
   return {
     state,

@@ -1,4 +1,5 @@
 import type { RunSummary } from '../../core/index.ts';
+import { ownAnomalyOf } from '../../findings/index.ts';
 import {
   brief,
   type CampaignDocument,
@@ -66,8 +67,9 @@ export function resultKey(run: RunSummary): string {
   }
 }
 
-function leadingFindingKind({ checker, rule, kind, anomaly }: NonNullable<RunSummary['leading']>): (string | undefined)[] {
-  return [checker, rule, kind ?? anomaly];
+function leadingFindingKind(leading: NonNullable<RunSummary['leading']>): (string | undefined)[] {
+  const { kind, anomaly } = ownAnomalyOf(leading);
+  return [leading.checker, leading.rule, kind ?? anomaly];
 }
 
 /** The invariant or service of the leading finding, which the title of its rule does not name. */

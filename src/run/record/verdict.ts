@@ -35,12 +35,14 @@ import {
   collectFailedNodes,
   describeClientLoss,
   distinctFindings,
+  findingsInOrder,
   leadingFinding,
   markKnown,
   nameOfAnomaly,
   orderFindings,
   type StatusLog,
   unseenSyncRemarks,
+  weightOf,
   withCircumstances,
 } from '../../findings/index.ts';
 import { checkerFigures, describeStarvation, explainOutcome } from '../../report/index.ts';
@@ -259,17 +261,38 @@ function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {
   const lead = outcome === 'violation' ? leadingFinding(results) : undefined;
   if (lead === undefined) return {};
   const { checker, finding } = lead;
-  const kind = anomalyKindOf(finding);
+  const names = anomalyNamesOf(finding);
   const { title, rank } = finding.about ?? {};
   const advice = adviceFor(finding);
   return {
     leading: {
       checker,
       rule: finding.rule,
-      ...defined({ kind, anomaly: kind === undefined ? nameOfAnomaly(finding) : undefined, title, rank, advice }),
+      ...names,
+      ...borrowedName(names, results),
+      ...defined({ title, rank, advice }),
       ...defined({ when: finding.when, scenarios: finding.scenarios }),
     },
   };
+}
+
+type AnomalyNames = Pick<NonNullable<RunSummary['leading']>, 'kind' | 'anomaly' | 'borrowed'>;
+
+function anomalyNamesOf(finding: Finding): AnomalyNames {
+  const kind = anomalyKindOf(finding);
+  return defined({ kind, anomaly: kind === undefined ? nameOfAnomaly(finding) : undefined });
+}
+
+/** Scripts ask `leading` for the anomaly of a run, also if the earliest finding is only its cause. */
+function borrowedName(own: AnomalyNames, results: Results): AnomalyNames {
+  const [worst = {}] = findingsInOrder(results)
+    .filter(({ checker, finding }) => results[checker]?.verdict === 'invalid' && !isKnown(finding))
+    .toSorted((a, b) => weightOf(a.finding) - weightOf(b.finding))
+    .map(({ finding }) => anomalyNamesOf(finding))
+    .filter(({ kind, anomaly }) => (kind ?? anomaly) !== undefined);
+  if (own.kind !== undefined) return {};
+  if (worst.kind !== undefined) return { kind: worst.kind, borrowed: 'kind' };
+  return own.anomaly === undefined && worst.anomaly !== undefined ? { anomaly: worst.anomaly, borrowed: 'anomaly' } : {};
 }
 
 /** Whether the run is inconclusive only because too little happened. */

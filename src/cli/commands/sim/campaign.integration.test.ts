@@ -61,6 +61,10 @@ describe('a campaign in the simulation', () => {
     expect(all.report).toMatchObject({ seedCount: 12, violationCount: 6, stoppedAtViolation: false, seedRanges: [[1, 6]] });
     const found = all.summary.runs.filter(({ outcome }) => outcome === 'violation').map(({ seed, leading }) => [seed, leading?.checker]);
     expect(found.map(([seed]) => seed)).toEqual([1, 2, 3, 4, 5, 6]);
+    // The earliest finding is often a broken rule of the nodes, and scripts still get the anomaly that clients saw.
+    const seen = all.summary.runs.filter(({ checkers }) => checkers['linearizability']?.verdict === 'invalid');
+    expect(seen.map(({ leading }) => leading?.kind ?? leading?.anomaly)).not.toContain(undefined);
+    expect(seen.some(({ leading }) => leading?.checker === 'raft-safety' && leading.borrowed !== undefined)).toBe(true);
     expect(all.report.others.map(({ seed, checker }) => [seed, checker])).toEqual(found.slice(1));
     for (const { dir = '' } of all.report.others) expect(existsSync(join(dir, 'report.html'))).toBe(true);
     const { summary, report, lines } = await campaign({ entries, jobs: 6 });
