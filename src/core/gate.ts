@@ -11,6 +11,13 @@ import type { Ms } from './time.ts';
 export interface RunFigures {
   /** Operations of the load that ended ok. */
   readonly okCount: number;
+  /** Only for a seed of `sim` that varies an entry which another seed runs unchanged. A limit is not missed because of what was drawn. */
+  readonly varied?: {
+    /** A swarm has drawn the load or the kinds of fault, on which the number and the share of successes depend. */
+    readonly hasOtherLoad: boolean;
+    /** Late copies of a lost leader's heartbeats can delay a failover by so much. */
+    readonly lateCopiesMs: Ms;
+  };
   /** Of the operations invoked while a fault was active, those that the system answered: `ok`, or a definite answer about the data. */
   readonly duringFaults: {
     readonly answered: number;

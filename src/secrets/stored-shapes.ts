@@ -384,6 +384,7 @@ const scenario: FieldsOf<ScenarioResult> = {
 
 const figures: FieldsOf<RunFigures> = {
   okCount: 'own',
+  varied: { hasOtherLoad: 'own', lateCopiesMs: 'own' },
   duringFaults: { answered: 'own', asked: 'own', p99Ms: 'own' },
   p99Ms: 'own',
   overallP99Ms: 'own',
@@ -450,6 +451,7 @@ export const verdictShape: Shape = {
     rule: 'word',
     kind: 'word',
     anomaly: 'word',
+    borrowed: 'own',
     title: 'data',
     rank: 'own',
     advice,

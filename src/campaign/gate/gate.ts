@@ -149,7 +149,7 @@ export class Gate {
   /** What every reporter shows beside this outcome of the campaign. */
   overview(outcome: Outcome): Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested' | 'downtime' | 'unsentCount'> {
     const goals = this.#runCount === 1 ? this.#firstGoals : this.goals();
-    const untested = [describeUntested(goals), this.#describeUncompared()].filter((text) => text !== undefined);
+    const untested = [describeUntested(goals), this.#describeUncompared(), this.#describeLeftOut()].filter((text) => text !== undefined);
     const notTested = outcome === 'pass' && untested.length > 0 ? untested.join('; ') : undefined;
     return { ...this.#findings.result(), ...defined({ notTested }), ...this.#downtime.result(this.#runCount > 1) };
   }
@@ -158,6 +158,12 @@ export class Gate {
     const figures = new Set([...this.#entries.values()].flatMap(({ limits }) => limits?.uncompared() ?? []));
     if (figures.size === 0) return undefined;
     return `${[...figures].join(' and ')} against the baseline, which an earlier release has measured (--update-baseline renews it)`;
+  }
+
+  #describeLeftOut(): string | undefined {
+    const leftOut = new Set([...this.#entries.values()].flatMap(({ limits }) => limits?.leftOut() ?? []));
+    if (leftOut.size === 0) return undefined;
+    return `limits that do not fit what sim drew: ${[...leftOut].join(', ')} (with --explore random, every seed counts)`;
   }
 
   /** First "no violation", which always applies, then expected violations: if one is missing, the other entries' limits mean little. */

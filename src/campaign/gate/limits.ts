@@ -54,6 +54,11 @@ export class EntryLimits {
     return this.#baseline?.uncompared() ?? [];
   }
 
+  /** For each limit that left runs out, like `min-ok in 3 seeds`. */
+  leftOut(): string[] {
+    return this.#eachRun.flatMap((limit) => limit.describeLeftOut() ?? []);
+  }
+
   results(): GateResult[] {
     const late =
       this.#lateMs === 0
@@ -79,6 +84,7 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         format: formatShare,
         whyUnmeasured: 'no operation began while a fault was active',
         measure: ({ duringFaults: { answered, asked } }) => (asked === 0 ? null : answered / asked),
+        isExplained: ({ hasOtherLoad }) => hasOtherLoad,
         detail: describeUnsent,
       }),
     );
@@ -114,6 +120,7 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         format: formatTime,
         whyUnmeasured: 'a recovery needs a fault that ends well before the next one and the end of the load, without a known hang or crash',
         measure: ({ recovery }) => (countsCutShort(recovery, recoveryMs) ? recovery.cutShort.longestMs : recovery.longestMs),
+        isExplained: ({ lateCopiesMs }, ms) => ms - lateCopiesMs <= recoveryMs,
         detail: ({ recovery }) => (countsCutShort(recovery, recoveryMs) ? 'no write had succeeded by then' : undefined),
       }),
     );
@@ -126,6 +133,7 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         format: formatTime,
         whyUnmeasured: 'no write was sent',
         measure: ({ downtime }) => downtime?.ms ?? null,
+        isExplained: ({ lateCopiesMs }, ms) => ms - lateCopiesMs <= downtimeMs,
         detail: ({ downtime }) => (downtime ? describeOccasion(downtime).trim() : undefined),
       }),
     );
@@ -139,6 +147,7 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         format: (count) => plural(count, 'operation'),
         whyUnmeasured: 'nothing ran',
         measure: ({ okCount }) => okCount,
+        isExplained: ({ hasOtherLoad }) => hasOtherLoad,
       }),
     );
   return limits;
@@ -185,6 +194,8 @@ interface WorstRunOptions {
   readonly whyUnmeasured: string;
   /** Null if the run has nothing to measure. */
   readonly measure: (figures: RunFigures) => number | null;
+  /** Whether what `sim` has drawn for a run explains this value, which misses the limit. Default: no. */
+  readonly isExplained?: (varied: NonNullable<RunFigures['varied']>, value: number) => boolean;
   /** What the note adds about the worst run. */
   readonly detail?: (figures: RunFigures) => string | undefined;
 }
@@ -204,6 +215,8 @@ class WorstRun {
   #worstIdle: Measured | undefined;
   #measured = 0;
   #runs = 0;
+  /** Varied runs that count neither for nor against the limit. */
+  #leftOut = 0;
 
   constructor(options: WorstRunOptions) {
     this.#options = options;
@@ -215,7 +228,17 @@ class WorstRun {
 
   isBrokenBy(figures: RunFigures): boolean {
     const value = this.#options.measure(figures);
-    return value !== null && !this.#holds(value);
+    return value !== null && !this.#holds(value) && !this.#isLeftOut(figures, value);
+  }
+
+  /** Undefined unless a run was left out. */
+  describeLeftOut(): string | undefined {
+    return this.#leftOut === 0 ? undefined : `${this.#options.figure ?? this.#options.limit} in ${plural(this.#leftOut, 'seed')}`;
+  }
+
+  #isLeftOut({ varied }: RunFigures, value: number | null): boolean {
+    if (varied === undefined) return false;
+    return value === null || (!this.#holds(value) && this.#options.isExplained?.(varied, value) === true);
   }
 
   #holds(value: number): boolean {
@@ -225,6 +248,10 @@ class WorstRun {
 
   add(figures: RunFigures, seed: number): void {
     const value = this.#options.measure(figures);
+    if (this.#isLeftOut(figures, value)) {
+      this.#leftOut += 1;
+      return;
+    }
     this.#runs += 1;
     if (value === null) return;
     this.#measured += 1;
@@ -244,9 +271,15 @@ class WorstRun {
       allowed: `at ${atLeast ? 'least' : 'most'} ${format(allowed)}`,
       allowedValue: allowed,
     };
-    if (entry.planned.here === 0) return { ...base, state: 'deferred', measured: 'nothing', note: whyPartial(entry) };
+    const isLeftToOthers = entry.planned.here === 0 || (this.#runs === 0 && this.#leftOut > 0 && isPartOf(entry));
+    if (isLeftToOthers) return { ...base, state: 'deferred', measured: 'nothing', note: whyPartial(entry) };
     if (this.#worst === undefined)
-      return { ...base, state: 'unmeasured', measured: 'nothing', note: this.#runs === 0 ? 'no run finished' : whyUnmeasured };
+      return {
+        ...base,
+        state: 'unmeasured',
+        measured: 'nothing',
+        note: this.#runs + this.#leftOut === 0 ? 'no run finished' : whyUnmeasured,
+      };
     const failed = this.#worstIdle !== undefined && !this.#holds(this.#worstIdle.value) ? this.#worstIdle : undefined;
     const { value, seed, cpu, detail = '' } = failed ?? this.#worst;
     const unmeasured = this.#runs - this.#measured;

@@ -4,7 +4,9 @@ import {
   FaultlineError,
   type FaultReport,
   type HistoryEvent,
+  lateCopiesMsOf,
   monotonicStartOf,
+  type Plan,
   type RunSummary,
   type RunVerdict,
   type Systems,
@@ -68,7 +70,7 @@ export class SeedRunner {
     try {
       const expansion = this.expand(job);
       const ran = simulateRun({ expansion, reproduce: () => '', stopOnViolation });
-      const result = seedResult(ran.verdict, ran, entries[job.entry]?.gate !== undefined);
+      const result = seedResult(this.#markVaried(ran.verdict, job, expansion.plan), ran, entries[job.entry]?.gate !== undefined);
       const earliest = stopOnViolation ? earliestFinding(expansion, ran.verdict, ran.history) : undefined;
       const again = earliest === undefined || repeats === 0 ? undefined : countAgain(expansion, repeats);
       return { ...result, ...defined({ earliest, again }), tookMs: performance.now() - startMs };
@@ -76,6 +78,22 @@ export class SeedRunner {
       return brokenSeed(job.seed, entries[job.entry]?.name ?? '', error);
     }
   }
+
+  /** The limits of a suite are written for its plain seed. Without one, every seed must keep them. */
+  #markVaried(verdict: RunVerdict, { entry: index, seed }: SimJob, plan: Plan): RunVerdict {
+    const { entries, strategy } = this.#subject;
+    const { figures } = verdict;
+    const entry = entries[index];
+    const plainSeed = typeof strategy === 'string' ? undefined : strategy[index]?.plainSeed;
+    if (figures === undefined || entry === undefined || plainSeed === undefined || seed === plainSeed) return verdict;
+    const hasOtherLoad = plan.swarmKinds !== undefined && leavesLoadOpen(entry);
+    return { ...verdict, figures: { ...figures, varied: { hasOtherLoad, lateCopiesMs: lateCopiesMsOf(plan) } } };
+  }
+}
+
+function leavesLoadOpen({ load, phases, open = [] }: SuiteEntry): boolean {
+  const stated = [load.ratePerSecond, load.concurrency, phases.safetyMs];
+  return stated.includes(undefined) || open.includes('timeLimit') || open.includes('faults');
 }
 
 /** How many of `repeats` other seeds violate something with the same plan. */

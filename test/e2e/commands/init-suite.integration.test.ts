@@ -1,5 +1,5 @@
 /** The suite of `init` is a project's gate, so it must test what a default run tests. `bench detection` compares them on all bugs. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { makeFolder, runCli } from '../support/test-cli.ts';
@@ -15,11 +15,25 @@ it('passes with correct nodes, and gives no advice about a module that the proje
   expect(await runFaults()).toMatchObject({ code: 0, stdout: expect.not.stringContaining('durable') });
 });
 
-it('keeps its limits in `sim`, with the option that its comment names', async () => {
+const simFaults = (file: string, seeds: string) =>
+  runCli(folder.path, 'sim', `store/${file}`, '--grep', 'faults', '--jobs', '1', '--seeds', seeds);
+
+// Seed 2 has no recovery to measure, and the load of seed 28 is too small for `minOk`.
+it('keeps its limits in `sim`, and names those that do not fit a seed', async () => {
+  const { code, stdout } = await simFaults('faultline.yaml', '1,2,28');
+  expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringContaining('limits hold') });
+  expect(stdout.replaceAll(/\s+/g, ' ')).toContain('recovery in 2 seeds, min-ok in 1 seed');
+});
+
+it('fails a limit in `sim` that its own load misses, and says that `sim` ignores a limit of memory', async () => {
   const suite = readFileSync(join(folder.path, 'store/faultline.yaml'), 'utf8');
-  const option = /^#.*faultline sim.*`(--.+)`/m.exec(suite)?.[1]?.split(' ') ?? [];
-  const result = await runCli(folder.path, 'sim', 'store/faultline.yaml', '--grep', 'faults', '--jobs', '1', ...option);
-  expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('limits hold') });
+  const strict = suite.replace('minOk: 50', 'minOk: 5000').replace('limits: {', 'timeLimit: 3s\n  limits: { memoryMiB: 1,');
+  writeFileSync(join(folder.path, 'store/strict.yaml'), strict);
+  expect(await simFaults('strict.yaml', '1..2')).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('✗ operations ok'),
+    stderr: expect.stringContaining('sim ignores limits.memoryMiB,'),
+  });
 });
 
 it('finds a bug that needs a failover scenario', async () => {

@@ -12,7 +12,7 @@ import {
 import { defined } from '../../../core/index.ts';
 import { type CampaignReport, formatCampaign, quote } from '../../../report/index.ts';
 import { busyJobsOf } from '../../../run/index.ts';
-import { countSeeds } from '../../../suite/index.ts';
+import { countSeeds, type SuiteEntry } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
 import { exactGrepPattern, measureAnew, partOf, scenarioBaseCommand, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
 import { narrowedTo, narrowsToOne } from '../../options/scenario-entries.ts';
@@ -30,7 +30,7 @@ import { campaignSeeds, drawFirstSeed, seedsToRun } from './seeds.ts';
 export async function sim(suite: string | undefined, flags: SimFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
   const subject = await subjectWithoutPlans(suite, flags, 'simulated');
-  const entries = markOldBaselines(selectEntries(subject.entries, flags), subject.systems, flags, 'simulated');
+  const entries = markOldBaselines(withoutResourceLimits(selectEntries(subject.entries, flags)), subject.systems, flags, 'simulated');
   requirePossibleFaults(subject, entries, flags, 'simulated');
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
   const allSeeds = budgetMs === undefined ? campaignSeeds(entries, flags.seed) : drawFirstSeed();
@@ -101,6 +101,20 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     const shown = withRelativeDirs({ ...report, ...defined({ page }) });
     return formatCampaignTexts((options) => formatCampaign(shown, options) + missedBugHint(flags.bug, shown), flags.verbose);
   });
+}
+
+/** Seeds share one process and write no files. And a failing seed runs again with a folder, where a limit would give it another end. */
+function withoutResourceLimits(entries: readonly SuiteEntry[]): SuiteEntry[] {
+  const ignored = new Set<string>();
+  const unlimited = entries.map((entry) => {
+    const { memoryBytes, diskBytes, ...limits } = entry.limits;
+    if (memoryBytes !== undefined) ignored.add('limits.memoryMiB');
+    if (diskBytes !== undefined) ignored.add('limits.diskMiB');
+    return { ...entry, limits };
+  });
+  if (ignored.size > 0)
+    process.stderr.write(`faultline: sim ignores ${[...ignored].join(' and ')}, which only \`faultline run\` applies\n`);
+  return unlimited;
 }
 
 /** Folders are shown relative to the working folder. */

@@ -5,7 +5,7 @@
 name: @@name@@
 
 # Limits for every run, besides "no violation". Exit code 1: a limit does not hold. Exit code 2: nothing could be measured.
-# They fit the settings below. `npx faultline sim` draws other settings and faults, unless you add `--explore random`.
+# They fit the settings below. `npx faultline sim` varies these after its first seed, and leaves out a limit that does not fit what it drew.
 gate:
   availabilityDuringFaults: 20% # share of operations that were answered while a fault was active
   recovery: 10s # from the end of the faults to the first write that succeeds
