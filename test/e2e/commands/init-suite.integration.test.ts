@@ -25,6 +25,12 @@ it('keeps its limits in `sim`, and names those that do not fit a seed', async ()
   expect(stdout.replaceAll(/\s+/g, ' ')).toContain('recovery in 2 seeds, min-ok in 1 seed');
 });
 
+it('keeps all its limits in each seed of `sim --explore random`', async () => {
+  const result = await runCli(folder.path, 'sim', 'store/faultline.yaml', '--grep', 'faults', '--jobs', '1', '--explore', 'random');
+  expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('limits hold') });
+  expect(result.stdout).not.toContain('what sim drew');
+});
+
 it('fails a limit in `sim` that its own load misses, and says that `sim` ignores a limit of memory', async () => {
   const suite = readFileSync(join(folder.path, 'store/faultline.yaml'), 'utf8');
   const strict = suite.replace('minOk: 50', 'minOk: 5000').replace('limits: {', 'timeLimit: 3s\n  limits: { memoryMiB: 1,');
