@@ -20,6 +20,8 @@ export type Part = keyof typeof projectsOfParts;
 /** A test runs commands if it imports one of these, directly or through other files. */
 const commandSources = ['src/cli/program.ts', 'src/api/index.ts', 'checkers/porcupine-wasm/src/cli/command.ts'];
 
+/** A random test may run thousands. */
+const COMMANDS_OF_TEST_MAX = 20;
 const MANUAL_COMMAND_TIMEOUT_MS = 60_000;
 
 type Env = Readonly<Record<string, string | undefined>>;
@@ -33,7 +35,16 @@ export async function recordingOf(release: Release, parts: readonly Part[]): Pro
     if (!existsSync(join(folder, 'recorded'))) await record(release, part, contentsFolder);
     for (const recorded of readCommands(join(folder, 'commands'))) commands.set(identityOf(recorded.command), recorded);
   }
-  return { commands: [...commands.values()], contentOf: (hash) => readFileSync(join(contentsFolder, hash)) };
+  return { commands: firstOfEachTest(commands.values()), contentOf: (hash) => readFileSync(join(contentsFolder, hash)) };
+}
+
+function firstOfEachTest(commands: Iterable<RecordedCommand>): RecordedCommand[] {
+  const counts = new Map<string, number>();
+  return [...commands].filter(({ command: { source } }) => {
+    const count = (counts.get(source) ?? 0) + 1;
+    counts.set(source, count);
+    return count <= COMMANDS_OF_TEST_MAX;
+  });
 }
 
 async function record(release: Release, part: Part, contentsFolder: string): Promise<void> {
