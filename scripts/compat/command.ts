@@ -72,6 +72,10 @@ export function withPlaces(text: string, places: Places): string {
   return placeNames.reduce((changed, name) => changed.replaceAll(placeholder(name), () => places[name]), text);
 }
 
+export function testFileOf({ source }: Command): string {
+  return source.replace(/ > .*/s, '');
+}
+
 /** The command as a user would type it in its folder. */
 export function commandLine({ program, args, cwd }: Command): string {
   const words = args.map((arg) => arg.replaceAll(`${cwd}/`, '').replaceAll(`${placeholder('tree')}/`, ''));

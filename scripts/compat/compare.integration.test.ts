@@ -23,7 +23,10 @@ function write(path: string, text: string): void {
 }
 
 /** `judge FILE` exits with the number in the file that FILE names, and `flip` with 1 only at its first call. */
-function makeBuild(name: string, { judged = 'code', summary = '{ code, note: { text: 1 } }', types = '' } = {}): Build {
+function makeBuild(
+  name: string,
+  { judged = 'code', summary = '{ code, note: { text: 1 } }', stored = '{ code }', types = '' } = {},
+): Build {
   const checkout = at(name);
   const source = `
     import fs from 'node:fs';
@@ -40,7 +43,7 @@ function makeBuild(name: string, { judged = 'code', summary = '{ code, note: { t
       if (command !== 'judge') return 0;
       const code = Number(fs.readFileSync(fs.readFileSync(file, 'utf8'), 'utf8')) + Number(process.env.MORE ?? 0);
       standardOutput.write(JSON.stringify(${summary}));
-      fs.writeFileSync('summary.json', JSON.stringify({ code }));
+      fs.writeFileSync('summary.json', JSON.stringify(${stored}));
       return ${judged};
     }`.replace(/^ {4}/gm, '');
   const patched = new Map(withRecorder(() => source)).get('src/cli/program.ts') ?? '';
@@ -75,6 +78,7 @@ beforeAll(async () => {
   write(join(cwd, 'number'), '1');
   await run('judge pointer second', { MORE: '1' });
   for (const line of ['flip', 'stop', 'run --attach staging.yaml', 'status --nodes 127.0.0.1:1']) await run(line);
+  await run('status', { NODES: 'localhost:1' });
   // A command that read the files of the recording would now exit with 9.
   write(join(cwd, 'number'), '9');
   recording = { commands: readCommands(at('commands')), contentOf: (hash) => readFileSync(at('contents', hash)) };
@@ -108,6 +112,19 @@ it('a changed exit code and a lost field are differences', async () => {
     { kind: 'exit-code', from: 2, to: 0, command: { args: ['judge', 'pointer', 'second'] } },
     { kind: 'field', field: 'standard output: note', command: { args: ['judge', 'pointer', 'first'] } },
   ]);
+});
+
+it.each([
+  ['code === 0 ? {} : { code }', []],
+  ['{}', ['summary.json: code']],
+])('a field of a file is lost only if no command writes it (%s)', async (stored, lost) => {
+  const { differences } = await compareWith(makeBuild(`stores-${lost.length}`, { stored }));
+  expect(differences).toMatchObject(lost.map((field) => ({ field })));
+});
+
+it('a summary loses a field even if another command still prints it', async () => {
+  const { differences } = await compareWith(makeBuild('sometimes', { summary: 'code === 0 ? { code } : { code, note: { text: 1 } }' }));
+  expect(differences).toMatchObject([{ field: 'standard output: note' }]);
 });
 
 it('a sample has only steady commands, and finds a difference without the release', async () => {

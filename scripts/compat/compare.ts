@@ -5,7 +5,7 @@
 import { availableParallelism } from 'node:os';
 import pMap from 'p-map';
 import type { Command, RecordedCommand, Recording, Result } from './command.ts';
-import { lostFields } from './json-fields.ts';
+import { belongsToSummary, lostFields } from './json-fields.ts';
 import type { Build } from './release.ts';
 import { type Replayed, replay } from './replay.ts';
 
@@ -69,17 +69,19 @@ export async function compareCommands(recording: Recording, options: CompareOpti
       if (await isSteady(recorded, (result) => result.fields.includes(difference.field))) return void differences.push(difference);
   };
   await pMap(exitCodes, confirmExitCode, { concurrency });
-  await pMap(fields.values(), confirmField, { concurrency });
+  await pMap(fields, confirmField, { concurrency });
   return { differences, unsteady };
 }
 
 async function findSuspects(recording: Recording, { next, isListed, onProgress }: CompareOptions, concurrency: number) {
   const exitCodes: Suspect<ChangedExitCode>[] = [];
   const fields = new Map<string, Suspect<LostField>[]>();
+  const remaining = new Set<string>();
   let doneCount = 0;
   const runOnce = async (recorded: RecordedCommand): Promise<void> => {
     const { command, result } = recorded;
     const { exitCode, output, fields: fieldsNow } = await replay(recorded, recording, next);
+    for (const field of fieldsNow) remaining.add(field);
     doneCount += 1;
     onProgress?.(doneCount, recording.commands.length);
     if (exitCode !== result.exitCode) {
@@ -93,7 +95,8 @@ async function findSuspects(recording: Recording, { next, isListed, onProgress }
     }
   };
   await pMap(recording.commands, runOnce, { concurrency });
-  return { exitCodes, fields };
+  const isLost = ({ difference: { field } }: Suspect<LostField>): boolean => belongsToSummary(field) || !remaining.has(field);
+  return { exitCodes, fields: [...fields.values()].map((suspects) => suspects.filter(isLost)) };
 }
 
 /** The returned function says whether each repeat on the release has a property, and none on the new build. It makes each repeat once. */

@@ -3,13 +3,15 @@ import { lstatSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathsBelow } from './inputs.ts';
 
+const PRINTED = 'standard output';
+
 /** Call this before a command begins. The returned function takes the command's standard output, and gives the sorted fields. */
 export function watchJson(root: string, folders: readonly string[]): (stdout: string) => string[] {
   const before = jsonFiles(root, folders);
   return (stdout) => {
     const written = [...jsonFiles(root, folders)].filter(([file, modifiedAt]) => before.get(file) !== modifiedAt);
     const ofFiles = written.flatMap(([file]) => fieldsOfDocument(documentName(file), readFileSync(file, 'utf8')));
-    return [...new Set([...fieldsOfDocument('standard output', stdout), ...ofFiles])].sort();
+    return [...new Set([...fieldsOfDocument(PRINTED, stdout), ...ofFiles])].sort();
   };
 }
 
@@ -51,6 +53,14 @@ function addPaths(value: unknown, path: string, paths: Set<string>): void {
       addPaths(member, memberPath, paths);
     }
   }
+}
+
+/**
+ * Whether a script may expect the field from each command that has printed it, like `runs[].leading.kind`. What a run's files and its own
+ * lists contain depends on the faults that its seed has drawn, and a seed may give another run in each release.
+ */
+export function belongsToSummary(field: string): boolean {
+  return field.startsWith(`${PRINTED}: `) && field.split('[]').length <= 2;
 }
 
 /** The fields of `before` that `after` lacks. A lost field stands for all fields within it. */

@@ -59,8 +59,8 @@ function saveBeginning(
 ): ((exitCode: number, stdout: string) => void) | undefined {
   const settings: RecorderSettings = JSON.parse(readFileSync(process.env[SETTINGS_VARIABLE] ?? '', 'utf8'));
   const { places } = settings;
-  if (needsItsTest(args, settings)) return undefined;
   const env = changedVariables(settings);
+  if (needsItsTest([...args, ...Object.values(env)], settings)) return undefined;
   const folders = foldersNamedIn([process.cwd(), ...args, ...Object.values(env)], places.tmp);
   const inputs = saveInputs(folders, places, settings.contentsFolder);
   if (inputs === undefined) return undefined;
@@ -83,8 +83,8 @@ function saveBeginning(
 }
 
 /** Without its test, such a command would aim at hosts and ports that are gone, or that belong to somebody else. */
-function needsItsTest(args: readonly string[], settings: RecorderSettings): boolean {
-  const namesHosts = args.some((arg) => arg.startsWith('--attach') || /(localhost|\d+\.\d+\.\d+\.\d+):\d+/.test(arg));
+function needsItsTest(texts: readonly string[], settings: RecorderSettings): boolean {
+  const namesHosts = texts.some((text) => text.startsWith('--attach') || /(localhost|\d+\.\d+\.\d+\.\d+):\d+/.test(text));
   return namesHosts || ownNamespaces() !== settings.namespaces;
 }
 

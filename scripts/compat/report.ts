@@ -1,6 +1,6 @@
 /** What a comparison prints, and its exit code. */
 import { exitCodes } from '../../src/core/index.ts';
-import { commandLine } from './command.ts';
+import { commandLine, testFileOf } from './command.ts';
 import type { ChangedExitCode } from './compare.ts';
 import { type Difference, type Entry, entryFor } from './listed.ts';
 
@@ -20,7 +20,7 @@ export function reportOf(findings: Findings, entries: readonly Entry[], listName
   const listed = differences.filter((difference) => entryFor(difference, entries) !== undefined);
   const breaks = differences.filter((difference) => !listed.includes(difference));
   const sections = [
-    section('Not compared, because the exit code varies on one build:', unsteady),
+    notCompared(unsteady),
     section(`Listed in ${listName}:`, listed),
     section(`Breaks. Mend each, or show in ${listName} why it is none:`, breaks),
   ];
@@ -29,6 +29,12 @@ export function reportOf(findings: Findings, entries: readonly Entry[], listName
   if (breaks.length > 0) return { text, exitCode: exitCodes.violation };
   if (commandCount > 0 && unsteady.length <= UNSTEADY_SHARE_MAX * commandCount) return { text, exitCode: exitCodes.pass };
   return { text: `${text}\nToo few commands were compared for a pass.`, exitCode: exitCodes.inconclusive };
+}
+
+function notCompared(unsteady: readonly ChangedExitCode[]): string {
+  const files = unsteady.map(({ command }) => testFileOf(command)).sort();
+  const lines = [...new Set(files)].map((file) => `  ${files.filter((each) => each === file).length} of ${file}\n`);
+  return lines.length === 0 ? '' : `Not compared, because they need their test, or their exit code varies:\n${lines.join('')}\n`;
 }
 
 function section(title: string, differences: readonly Difference[]): string {

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { type Command, placeholder, type RecordedCommand, type Recording } from './command.ts';
+import { type Command, placeholder, type RecordedCommand, type Recording, testFileOf } from './command.ts';
 import { isWithin, storedRunsIn } from './inputs.ts';
 import { type Build, CompatError } from './release.ts';
 import { replay } from './replay.ts';
@@ -68,7 +68,7 @@ function hashesOf({ inputs }: Command): string[] {
 function inTurns(commands: readonly RecordedCommand[]): RecordedCommand[] {
   const counts = new Map<string, number>();
   const ranked = commands.map((recorded) => {
-    const group = `${recorded.command.source.split(' > ')[0]} ${recorded.result.exitCode}`;
+    const group = `${testFileOf(recorded.command)} ${recorded.result.exitCode}`;
     const round = counts.get(group) ?? 0;
     counts.set(group, round + 1);
     return { recorded, round, isVerdict: recorded.result.fields.length > 0 };

@@ -5,7 +5,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
-import type { Recording } from './command.ts';
+import { type Recording, testFileOf } from './command.ts';
 import { filesOf, pagesOf, type TextFile } from './manual.ts';
 import { CompatError, repository } from './release.ts';
 import { inTemporaryFolder } from './replay.ts';
@@ -42,9 +42,8 @@ function recordedModules({ commands, contentOf }: Recording): TextFile[] {
   return commands.flatMap(({ command }) =>
     command.inputs.flatMap((input) => {
       if (input.kind !== 'file' || !moduleName.test(input.path)) return [];
-      const [testFile] = command.source.split(' > ');
       const name = `${input.hash.slice(0, 8)}-${input.path.split('/').at(-1)}`;
-      return [{ path: `${testFile}.inputs/${name}`, text: contentOf(input.hash).toString() }];
+      return [{ path: `${testFileOf(command)}.inputs/${name}`, text: contentOf(input.hash).toString() }];
     }),
   );
 }
