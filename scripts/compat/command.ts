@@ -18,6 +18,8 @@ export interface Command {
   /** The variables that the test has added or changed. */
   readonly env: Readonly<Record<string, string>>;
   readonly inputs: readonly Input[];
+  /** Present if a test that runs as root has chosen another user. */
+  readonly user?: { readonly uid: number; readonly gid: number };
 }
 
 /** `path` is relative to the temporary folder. A file's content is stored under its `hash`, because many commands share it. */

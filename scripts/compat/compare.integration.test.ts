@@ -1,5 +1,5 @@
 /** Records the commands of a tiny release through the real recorder, and compares it with later builds that differ in known ways. */
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { transformSync } from 'esbuild';
 import { execa } from 'execa';
@@ -132,6 +132,24 @@ it('a sample has only steady commands, and finds a difference without the releas
   const next = makeBuild('sampled', { judged: '0' });
   const { differences } = await compareCommands(readSample(at('sample.gz')), { next, isListed: () => false });
   expect(differences).toMatchObject([{ kind: 'exit-code', from: 2, to: 0 }]);
+});
+
+it.skipIf(process.getuid?.() !== 0)('a command of another user is recorded, and repeated as that user', async () => {
+  const nobody = { uid: 65_534, gid: 65_534 };
+  const folders = { folder: at('other'), tmp: at('other/tmp'), commandsFolder: at('other/commands'), contentsFolder: at('contents') };
+  const cwd = at('other/tmp/project');
+  for (const each of [folders.commandsFolder, cwd]) mkdirSync(each, { recursive: true });
+  for (const each of [folder.path, cwd]) chmodSync(each, 0o777);
+  write(join(cwd, 'pointer'), join(cwd, 'number'));
+  write(join(cwd, 'number'), '0');
+  const env = { ...prepareRecorder(release.tree, folders), [SOURCE_VARIABLE]: 'a test' };
+  const options = { ...nobody, cwd, env, reject: false };
+  const started = await execa(process.execPath, [join(release.checkout, programs.faultline), 'judge', 'pointer'], options);
+  expect(started.exitCode, started.stderr).toBe(0);
+  const ofNobody = { ...recording, commands: readCommands(folders.commandsFolder) };
+  const next = makeBuild('tells-user', { judged: 'process.getuid() === 65534 ? 7 : 0' });
+  const { differences } = await compareCommands(ofNobody, { release, next, isListed: () => false });
+  expect(differences).toMatchObject([{ from: 0, to: 7, command: { user: nobody } }]);
 });
 
 describe('typed examples', () => {

@@ -1,6 +1,17 @@
 /** Runs a release's tests and the simulated commands of its manual with the recorder. The recording is kept beside the release's build. */
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chownSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
@@ -8,7 +19,7 @@ import { execa } from 'execa';
 import { parse } from 'shell-quote';
 import { type Command, commandLine, programs, type RecordedCommand, type Recording } from './command.ts';
 import { pagesOf } from './manual.ts';
-import { ownNamespaces, type RecorderSettings, SETTINGS_VARIABLE, SOURCE_VARIABLE } from './recorder.ts';
+import { hashOf, ownNamespaces, type RecorderSettings, SETTINGS_VARIABLE, SOURCE_VARIABLE } from './recorder.ts';
 import { CompatError, RECORDER_VARIABLE, type Release, repository } from './release.ts';
 import { commandEnv, inTemporaryFolder } from './replay.ts';
 
@@ -23,6 +34,8 @@ const commandSources = ['src/cli/program.ts', 'src/api/index.ts', 'checkers/porc
 /** A random test may run thousands. */
 const COMMANDS_OF_TEST_MAX = 20;
 const MANUAL_COMMAND_TIMEOUT_MS = 60_000;
+/** Tests that run as root start some commands as this user. */
+const NOBODY = 65_534;
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -83,8 +96,11 @@ export function prepareRecorder(tree: string, { folder, tmp, commandsFolder, con
   buildSync({ entryPoints: [fileURLToPath(new URL('recorder.ts', import.meta.url))], bundle: true, platform: 'node', outfile: recorder });
   const env = { ...commandEnv(), TMPDIR: tmp, [RECORDER_VARIABLE]: recorder, [SETTINGS_VARIABLE]: settingsFile };
   const places = { tmp, tree, path: process.env['PATH'] ?? '', node: process.execPath };
-  const settings: RecorderSettings = { places, commandsFolder, contentsFolder, env, namespaces: ownNamespaces() };
-  writeFileSync(settingsFile, JSON.stringify(settings), { mode: 0o600 });
+  const hashes = Object.entries(env).map(([name, value]) => hashOf(name, value));
+  const uid = process.getuid?.();
+  const settings: RecorderSettings = { places, commandsFolder, contentsFolder, env: hashes, namespaces: ownNamespaces(), uid };
+  writeFileSync(settingsFile, JSON.stringify(settings));
+  if (uid === 0) for (const each of [commandsFolder, contentsFolder]) chownSync(each, NOBODY, NOBODY);
   return env;
 }
 

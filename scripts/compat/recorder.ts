@@ -2,7 +2,7 @@
  * Runs inside a release's programs while its tests run, and saves each command with its inputs and its result. `release.ts` puts the call
  * into the release's source. A command that cannot be saved is left out, and runs as it would without the recorder.
  */
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, type Places, type ProgramName, type RecordedCommand, withPlaceholders } from './command.ts';
@@ -18,9 +18,10 @@ export interface RecorderSettings {
   readonly places: Places;
   readonly commandsFolder: string;
   readonly contentsFolder: string;
-  /** The variables and the namespaces with which the tests began. */
-  readonly env: Readonly<Record<string, string | undefined>>;
+  /** The variables with which the tests began, each as its `hashOf`: other users read this file, and a value may be secret. */
+  readonly env: readonly string[];
   readonly namespaces: string;
+  readonly uid: number | undefined;
 }
 
 interface Output {
@@ -42,7 +43,7 @@ export function beginRecording(program: ProgramName, args: readonly string[], ou
   };
 }
 
-/** Files vanish while another command works in the same folder, and some tests run as a user who cannot write the recording. */
+/** Files vanish while another command works in the same folder, and a test may make them unreadable. */
 function attempt<Value>(action: () => Value): Value | undefined {
   try {
     return action();
@@ -65,6 +66,8 @@ function saveBeginning(
   const inputs = saveInputs(folders, places, settings.contentsFolder);
   if (inputs === undefined) return undefined;
   const portable = (text: string): string => withPlaceholders(text, places);
+  const uid = process.getuid?.();
+  const gid = process.getgid?.();
   const command: Command = {
     source,
     program,
@@ -72,6 +75,7 @@ function saveBeginning(
     cwd: portable(process.cwd()),
     env: Object.fromEntries(Object.entries(env).map(([name, value]) => [name, portable(value)])),
     inputs,
+    ...(uid !== undefined && gid !== undefined && uid !== settings.uid && { user: { uid, gid } }),
   };
   const fieldsAfter = watchJson(places.tmp, folders);
   const startedAtMs = performance.now();
@@ -95,8 +99,12 @@ export function ownNamespaces(): string {
 function changedVariables(settings: RecorderSettings): Record<string, string> {
   const changed: Record<string, string> = {};
   for (const [name, value] of Object.entries(process.env))
-    if (value !== undefined && value !== settings.env[name] && !name.startsWith('VITEST')) changed[name] = value;
+    if (value !== undefined && !settings.env.includes(hashOf(name, value)) && !name.startsWith('VITEST')) changed[name] = value;
   return changed;
+}
+
+export function hashOf(name: string, value: string | undefined): string {
+  return createHash('sha256').update(`${name}=${value}`).digest('hex');
 }
 
 /** The names of the folders directly in `tmp` that these texts mention. */

@@ -1,5 +1,5 @@
 /** Runs a recorded command on a build, in a new temporary folder. */
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, lchownSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -22,11 +22,14 @@ export function replay({ command, durationMs }: RecordedCommand, recording: Reco
     const places = { tmp, tree: build.tree, path: process.env['PATH'] ?? '', node: process.execPath };
     const placed = (text: string): string => withPlaces(text, places);
     restoreInputs(command.inputs, recording.contentOf, places, build.checkout);
+    const user = process.getuid?.() === 0 ? command.user : undefined;
+    if (user !== undefined) for (const { path } of command.inputs) lchownSync(join(tmp, path), user.uid, user.gid);
     const folders = command.inputs.map(({ path }) => path).filter((path) => !path.includes('/'));
     const fieldsAfter = watchJson(tmp, folders);
     const variables = Object.entries(command.env).map(([name, value]) => [name, placed(value)]);
     const args = [join(build.checkout, programs[command.program]), ...command.args.map(placed)];
     const { exitCode, timedOut, stdout, all } = await execa(process.execPath, args, {
+      ...user,
       cwd: placed(command.cwd),
       env: { ...commandEnv(), TMPDIR: tmp, ...Object.fromEntries(variables) },
       stdin: 'ignore',

@@ -55,7 +55,7 @@ function withoutStoredRuns(recorded: RecordedCommand): RecordedCommand {
 
 /** A command of the sample is quick, needs none of the release's files, and starts no real cluster. */
 function suitsSample({ command, durationMs }: RecordedCommand, { contentOf }: Recording): boolean {
-  if (durationMs > COMMAND_MS_MAX || command.source.includes('.real.')) return false;
+  if (durationMs > COMMAND_MS_MAX || command.source.includes('.real.') || command.user !== undefined) return false;
   const texts = [JSON.stringify(command), ...hashesOf(command).map((hash) => contentOf(hash).toString())].join('');
   return texts.length <= INPUT_BYTES_MAX && !texts.includes(placeholder('tree'));
 }

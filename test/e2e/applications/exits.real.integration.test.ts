@@ -57,8 +57,11 @@ async function run(ending: string) {
 }
 
 describe.skipIf(!hasProgram(debianPython))('a worker whose store stays away', () => {
-  it('passes if it logs the error, and exits', async () => {
-    const verdict = await run('try: watch()\nexcept OSError:\n traceback.print_exc()\n sys.exit(1)');
+  it.each([
+    ['in a function', 'def main():\n try: watch()\n except OSError:\n  traceback.print_exc()\n  sys.exit(1)\nmain()'],
+    ['at the top level', 'try: watch()\nexcept OSError:\n traceback.print_exc()\n sys.exit(1)'],
+  ])('passes if it logs the error %s, and exits', async (_, ending) => {
+    const verdict = await run(ending);
     expect(verdict).toMatchObject({ outcome: 'pass', note: expect.stringContaining('watcher-1 exited with code 1') });
   });
 
