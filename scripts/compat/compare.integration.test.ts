@@ -122,6 +122,11 @@ it.each([
   expect(differences).toMatchObject(lost.map((field) => ({ field })));
 });
 
+it('a part of a recording says nothing about a rare field of a file', async () => {
+  const next = makeBuild('stores-nothing', { stored: '{}' });
+  expect(await compareCommands(recording, { release, next, isPart: true, isListed: () => false })).toMatchObject({ differences: [] });
+});
+
 it('a summary loses a field even if another command still prints it', async () => {
   const { differences } = await compareWith(makeBuild('sometimes', { summary: 'code === 0 ? { code } : { code, note: { text: 1 } }' }));
   expect(differences).toMatchObject([{ field: 'standard output: note' }]);

@@ -12,6 +12,8 @@ import { type Replayed, replay } from './replay.ts';
 const REPEATS = 2;
 /** Many commands may lose the same field. Only the quickest ones are repeated. */
 const WITNESSES_MAX = 3;
+/** Among few commands, a rare field of a run may be missing by chance. So in a part of a recording, this many must have had it. */
+const COMMANDS_WITH_FIELD_MIN = 5;
 
 export interface ChangedExitCode {
   readonly kind: 'exit-code';
@@ -21,7 +23,7 @@ export interface ChangedExitCode {
   readonly output: string;
 }
 
-export interface LostField {
+interface LostField {
   readonly kind: 'field';
   readonly command: Command;
   readonly field: string;
@@ -42,6 +44,8 @@ export interface ComparedBuilds {
 }
 
 export interface CompareOptions extends ComparedBuilds {
+  /** Whether the commands are only a part of the recording. */
+  readonly isPart?: boolean;
   /** Whether the list of differences has this one. Losing a field in a listed command does not excuse losing it in another. */
   isListed(difference: CommandDifference): boolean;
   onProgress?(done: number, total: number): void;
@@ -73,7 +77,7 @@ export async function compareCommands(recording: Recording, options: CompareOpti
   return { differences, unsteady };
 }
 
-async function findSuspects(recording: Recording, { next, isListed, onProgress }: CompareOptions, concurrency: number) {
+async function findSuspects(recording: Recording, { next, isPart = false, isListed, onProgress }: CompareOptions, concurrency: number) {
   const exitCodes: Suspect<ChangedExitCode>[] = [];
   const fields = new Map<string, Suspect<LostField>[]>();
   const remaining = new Set<string>();
@@ -95,7 +99,10 @@ async function findSuspects(recording: Recording, { next, isListed, onProgress }
     }
   };
   await pMap(recording.commands, runOnce, { concurrency });
-  const isLost = ({ difference: { field } }: Suspect<LostField>): boolean => belongsToSummary(field) || !remaining.has(field);
+  const wasCommon = (field: string): boolean =>
+    recording.commands.filter(({ result }) => result.fields.includes(field)).length >= COMMANDS_WITH_FIELD_MIN;
+  const isLost = ({ difference: { field } }: Suspect<LostField>): boolean =>
+    belongsToSummary(field) || (!remaining.has(field) && (!isPart || wasCommon(field)));
   return { exitCodes, fields: [...fields.values()].map((suspects) => suspects.filter(isLost)) };
 }
 

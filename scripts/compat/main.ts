@@ -55,7 +55,7 @@ async function run(ref: string, laterRef: string | undefined, options: Options):
   if (options.sample) {
     const folder = fixturesOf(ref);
     const sample = chosen(readSample(join(folder, 'commands.json.gz')), options);
-    return compare(sample, { next: { checkout: later, tree: later } }, folder);
+    return compare(sample, { next: { checkout: later, tree: later } }, folder, true);
   }
   const release = await buildRelease(ref);
   const folder = fixturesOf(release.commit);
@@ -67,9 +67,10 @@ async function run(ref: string, laterRef: string | undefined, options: Options):
     console.log(`The sample has ${count} of ${recording.commands.length} commands`);
     return exitCodes.pass;
   }
-  return inTemporaryFolder((tmp) =>
-    compare(recording, { release: releaseBuild, next: overlay(release, later, join(tmp, 'tree')) }, folder),
-  );
+  return inTemporaryFolder((tmp) => {
+    const builds = { release: releaseBuild, next: overlay(release, later, join(tmp, 'tree')) };
+    return compare(recording, builds, folder, options.grep !== undefined);
+  });
 }
 
 /** The folders are named by abbreviations of different lengths. */
@@ -85,14 +86,14 @@ function chosen(recording: Recording, { all, grep = '' }: Options): Recording {
   return { ...recording, commands };
 }
 
-async function compare(recording: Recording, builds: ComparedBuilds, fixturesFolder: string): Promise<number> {
+async function compare(recording: Recording, builds: ComparedBuilds, fixturesFolder: string, isPart: boolean): Promise<number> {
   const listFile = join(fixturesFolder, 'differences.yaml');
   const entries = readEntries(listFile);
   const { release, next } = builds;
   const examples = release === undefined ? [] : typedExamplesOf(release.checkout, recording);
   const typeErrors = release === undefined ? [] : await compareTypes(examples, release.checkout, next.checkout);
   const isListed = (difference: Difference): boolean => entryFor(difference, entries) !== undefined;
-  const { differences, unsteady } = await compareCommands(recording, { ...builds, isListed, onProgress });
+  const { differences, unsteady } = await compareCommands(recording, { ...builds, isPart, isListed, onProgress });
   const findings = {
     commandCount: recording.commands.length,
     exampleCount: examples.length,
