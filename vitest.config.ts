@@ -20,8 +20,8 @@ const cores = availableParallelism();
 
 const named = (suffix: string): string[] => [`{src,nodes,workloads,checkers,test,scripts,bench,.ci}/**/*${suffix}.test.ts`];
 
-/** Real clusters run when the rest is through, because a fuzzer would starve them. A file has one cluster at a time. */
-const realClusters = { sequence: { groupOrder: 1 }, maxWorkers: cores };
+/** Real clusters run when the rest is through, because a fuzzer would starve them. A file has one cluster at a time, which often waits. */
+const realClusters = { sequence: { groupOrder: 1 }, maxWorkers: cores + 1 };
 
 /** The clusters of the full tier wait for most of their long runs, so two of them share a core. */
 const longClusters = { sequence: { groupOrder: 2 }, maxWorkers: 2 * cores };
@@ -54,8 +54,9 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-/** First the files that need third-party programs, then those that run whole commands, then the rest. */
+/** First the files that start each adapter, then those that need third-party programs, then those that run whole commands, then the rest. */
 function rankOf(path: string): number {
+  if (path.includes('/test/e2e/adapters/')) return -1;
   if (/\/test-(programs|browser)\.ts'/.test(readFileSync(path, 'utf8'))) return 0;
   return /\/(test\/e2e|nodes\/adapters|bench)\//.test(path) ? 1 : 2;
 }
