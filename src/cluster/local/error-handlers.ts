@@ -144,7 +144,8 @@ export function printerOfBacktrace({ lines, beside }: Backtrace, readSource: Rea
   const [, raised = ''] = /\(([\w:]+)\)$/.exec(lines[0] ?? '') ?? [];
   const hasPrinted = ({ path, source, at }: Frame): boolean =>
     rescuesAround(source, at).some((handler) => {
-      const hasFailed = own.some((frame) => frame.path === path && handler.from <= frame.at && frame.at < handler.to);
+      // A handler that fails after it has printed adds the runtime's report, which reads like further causes.
+      const hasFailed = frames.some((frame) => frame.path === path && handler.from <= frame.at && frame.at < handler.to);
       return !hasFailed && printsAndExits(handler) && (rescues(handler, raised) || hasGivenUp(handler, source, beside));
     });
   return own.some(hasPrinted) ? 'handler' : 'either';

@@ -39,8 +39,17 @@ export function catcherOf(raised: string, program: Program): (name: string) => b
   const builtIn = new Set([...named].filter((name) => !isOwn(name)).map(canonical));
   for (const name of builtIn) for (const base of builtInBases(name)) builtIn.add(base);
 
-  const certain = ['Exception', 'BaseException', lastName(raised), ...[...named].filter(isOwn)];
-  return (name) => certain.includes(lastName(name)) || (builtIn.has(canonical(name)) && !isDeclaredIn(program.main, name));
+  const own = [lastName(raised), ...[...named].filter(isOwn)];
+  const isOwnBase = (name: string): boolean => own.includes(lastName(name)) && !isBuiltInName(name, program.main);
+  const isBuiltInBase = (name: string): boolean => builtIn.has(canonical(name)) && !isDeclaredIn(program.main, name);
+  return (name) => ['Exception', 'BaseException'].includes(lastName(name)) || isOwnBase(name) || isBuiltInBase(name);
+}
+
+/** A name without a module is that of a built-in class, unless the file defines, imports or assigns it. */
+function isBuiltInName(name: string, source: readonly string[]): boolean {
+  if (name.includes('.') || isDeclaredIn(source, name)) return false;
+  const binding = new RegExp(`\\bimport\\s+\\*|(?<![.\\w])${name}\\s*=|\\bas\\s+${name}\\b`);
+  return !source.some((line) => binding.test(line));
 }
 
 /** Libraries have their own `ConnectionError` and `TimeoutError`, so the name of a built-in class may mean another. */

@@ -80,6 +80,7 @@ describe.skipIf(!hasProgram(debianPython))('Python', () => {
   const print = 'traceback.print_exc()';
   const asking = (statement: string) => `import http.client, urllib.request\ndef ask(): ${statement}\n`;
   const raising = (name: string) => `def ask(): raise ${name}("away")\n`;
+  const library = `import multiprocessing\n${raising('multiprocessing.TimeoutError')}`;
   const hidden = 'Fatal = (ValueError, OSError)\n';
   const chained = 'def ask():\n try: int("")\n except ValueError: raise OSError("away")\n';
   const group = 'async def task(): ask()\nasync def main():\n async with asyncio.TaskGroup() as group: group.create_task(task())\n';
@@ -120,6 +121,15 @@ describe.skipIf(!hasProgram(debianPython))('Python', () => {
       `class ConnectionError(Exception): pass\n${raising('BrokenPipeError')}${guarded('ConnectionError', 'pass')}`,
       'certain',
     ],
+    ['raises past the built-in class of the same name', library + guarded('TimeoutError', print), 'possible'],
+    ['prints that class of the library', library + guarded('multiprocessing.TimeoutError', print), undefined],
+    ['prints it by an imported name', `from multiprocessing import TimeoutError\n${library}${guarded('TimeoutError', print)}`, undefined],
+    ['prints it after importing all names', `from multiprocessing import *\n${library}${guarded('TimeoutError', print)}`, undefined],
+    [
+      'prints it by an assigned name',
+      `${library}TimeoutError = multiprocessing.TimeoutError\n${guarded('TimeoutError', print)}`,
+      undefined,
+    ],
     ['raises past a handler that prints no traceback', guarded('ValueError', 'print("bad setting")'), 'certain'],
     ['raises past a handler for Ctrl-C', guarded('KeyboardInterrupt', 'traceback.print_exc()'), 'certain'],
     ['raises in a handler at the top level', guarded('Exception as error', 'logging.exception(error.code)'), 'certain'],
@@ -147,6 +157,7 @@ describe.skipIf(!hasProgram('ruby'))('Ruby', () => {
   const head = 'def ask(text = "away") = raise(IOError, text)\n';
   const guarded = (classes: string, first = '') =>
     `begin\n  ask\nrescue ${classes} => error\n  ${first}\n  warn error.full_message\n  exit 1\nend`;
+  const chained = 'def ask = (Integer("") rescue raise IOError, "away")\n';
   const failedThread = 'thread = Thread.new { begin; ask; rescue; ask "again"; end }; Thread.pass while thread.alive?';
   const scripts: Script[] = [
     ['raises', 'ask', 'certain'],
@@ -170,6 +181,8 @@ describe.skipIf(!hasProgram('ruby'))('Ruby', () => {
     ['raises past such a clause', guarded('ArgumentError', 'warn "bad setting"'), 'possible'],
     ['raises what a bare clause does not take', `def ask = raise(NotImplementedError, "away")\n${guarded('')}`, 'possible'],
     ['raises in such a clause', guarded('', 'error.cause.code'), 'possible'],
+    ['raises there after it has printed', guarded('', 'warn error.full_message\n  {}.fetch(:file)'), 'possible'],
+    ['raises there after it has printed a cause', chained + guarded('', 'warn error.full_message\n  {}.fetch(:file)'), 'possible'],
   ];
   it.each(scripts.map(([what, source, expected]): Script => [what, head + source, expected]))('%s', expectOfScript('ruby', 'program.rb'));
 });
