@@ -166,6 +166,19 @@ it.each<[string, Reply, Reply, object]>([
   expect(await act({ id: overlapping })).toMatchObject(result);
 });
 
+it.each<[Reply, object]>([
+  [[201, { room: 1, state: 'new' }], ok],
+  [[201, { room: 1, state: 'lost' }], { error: 'unexpected' }],
+])('waits for the result %j if the first answer of a run is a note', async (late, result) => {
+  const overlapping = Array.from({ length: 50 }, (_, id) => id).find((id) => drawUnit(id, 'overlap', 0) < 0.25) ?? 0;
+  const open: ServerResponse[] = [];
+  const act = await serveAction({ request: 'POST /', retry: 1, expect: { '$.state': 'new', '$.room': 1 } }, (_, response) => {
+    if (open.push(response) < 2) return;
+    response.writeHead(note[0]).end(JSON.stringify(note[1]), () => open[0]?.writeHead(late[0]).end(JSON.stringify(late[1])));
+  });
+  expect(await act({ id: overlapping })).toMatchObject(result);
+});
+
 it.each([
   ['GET /hold/{id}', 'interrupted'],
   ['GET /form', 'refused'],

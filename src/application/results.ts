@@ -15,6 +15,10 @@ export class Results {
   /** For each field: the value that it had in all results. */
   readonly #fields = new Map<string, Json | typeof VARIES>();
 
+  get isEmpty(): boolean {
+    return this.#statuses.size === 0;
+  }
+
   add({ status, json }: Answer): void {
     this.#statuses.add(status);
     for (const [name, value] of Object.entries(isJsonObject(json) ? json : {})) {
@@ -26,7 +30,7 @@ export class Results {
 
   /** Whether the answer has the status and the body of a note. */
   isUnlike({ status, json, isEmpty }: Answer): boolean {
-    if (isEmpty === true || this.#statuses.size === 0 || this.#statuses.has(status)) return false;
+    if (isEmpty === true || this.isEmpty || this.#statuses.has(status)) return false;
     if (!isJsonObject(json)) return typeof json === 'string';
     return Object.entries(json).some(([name, value]) => value !== null && this.#isNew(name, value));
   }

@@ -104,6 +104,7 @@ export class ActionCall {
       const at = ['actions', this.#name, ...(action.steps === undefined ? [] : ['steps', i])];
       const session = this.#context.sessionOf(step.service ?? action.service);
       const earliest = await this.#attempts(step, i, session).catch((error: unknown) => Promise.reject(this.#ofAction(error)));
+      if (this.#mayBeFirstNote(step, earliest)) await this.#learnResult(step);
       const answer = this.#isNote(step, earliest) ? await this.#awaitResult(step, earliest) : earliest;
       this.#noteCarriedOut(step);
       this.isWritten =
@@ -215,8 +216,22 @@ export class ActionCall {
 
   /** Whether the answer to a repeated step says something like "already done", in place of the result that `expect` describes. */
   #isNote(step: StepDefinition, answer: Answer): boolean {
-    if (!this.#repeated.has(step) || !this.#seenOf(step).results.isUnlike(answer)) return false;
-    return this.#expectedMatches(step, answer).some((matches) => matches.length === 0);
+    return this.#repeated.has(step) && this.#seenOf(step).results.isUnlike(answer) && !this.#hasAllValues(step, answer);
+  }
+
+  /** A note is known by how it differs from the results, and the first calls of a run have seen none. */
+  #mayBeFirstNote(step: StepDefinition, answer: Answer): boolean {
+    return this.#repeated.has(step) && this.#seenOf(step).results.isEmpty && answer.isEmpty !== true && !this.#hasAllValues(step, answer);
+  }
+
+  async #learnResult(step: StepDefinition): Promise<void> {
+    for (const answer of await this.#awaitAnswers(step)) {
+      if (answer !== undefined && this.#hasAllValues(step, answer)) this.#seenOf(step).results.add(answer);
+    }
+  }
+
+  #hasAllValues(step: StepDefinition, answer: Answer): boolean {
+    return this.#expectedMatches(step, answer).every((matches) => matches.length > 0);
   }
 
   /** For each path of `expect`: what it finds in the body. */
@@ -227,11 +242,16 @@ export class ActionCall {
 
   /** The attempt that did the work has the result, and is judged if it is answered soon. If all get a note, the result is missing. */
   async #awaitResult(step: StepDefinition, note: Answer): Promise<Answer> {
-    const timeout = new Promise<undefined>((resolve) => this.#context.clock.timer(UNANSWERED_MS, () => resolve(undefined)));
-    const answers = await Promise.all((this.#answers.get(step) ?? []).map((answer) => Promise.race([answer, timeout])));
+    const answers = await this.#awaitAnswers(step);
     const result = answers.find((answer) => answer !== undefined && !this.#isNote(step, answer));
     if (result === undefined && answers.includes(undefined)) this.#acceptedNote = note;
     return result ?? note;
+  }
+
+  /** The answer to each attempt of the step, or undefined if it has failed or is late. */
+  #awaitAnswers(step: StepDefinition): Promise<(Answer | undefined)[]> {
+    const timeout = new Promise<undefined>((resolve) => this.#context.clock.timer(UNANSWERED_MS, () => resolve(undefined)));
+    return Promise.all((this.#answers.get(step) ?? []).map((answer) => Promise.race([answer, timeout])));
   }
 
   /** The first attempt goes to the action's node if the step is for its service. Any other goes to any replica. */
@@ -286,7 +306,7 @@ export class ActionCall {
       if (source === 'status') this.#expectStatus(step, answer, path);
       else this.#expectValue(step, answer, session, { source, path, expected: fillJson(template, this.#values) });
     }
-    const isResult = step.retry !== undefined && this.#expectedMatches(step, answer).every((matches) => matches.length > 0);
+    const isResult = step.retry !== undefined && this.#hasAllValues(step, answer);
     if (isResult) this.#seenOf(step).results.add(answer);
   }
 
