@@ -118,6 +118,16 @@ describe('an empty `seen`', () => {
     expect(answers.map((answer) => values.withoutUnset(answer, 'cas')['seen']).at(-1)).toBe(expected);
   });
 
+  it('gets a note if every one of a refusal was ignored', () => {
+    const values = new SeenValues();
+    values.withoutUnset(success(null), 'cas');
+    expect(values.doubt).toBeUndefined();
+    values.withoutUnset(refusal(null), 'cas');
+    expect(values.doubt).toContain('no `seen` of the client program was checked');
+    values.withoutUnset(refusal(4), 'cas');
+    expect(values.doubt).toBeUndefined();
+  });
+
   it('gets a note while nothing shows what it means', () => {
     const values = new SeenValues();
     values.withoutUnset(refusal(null), 'cas');

@@ -12,11 +12,15 @@ export class SeenValues {
   /** Whether it has written an empty `seen` in an answer that has nothing to report. */
   #writesUnset = false;
   #hasTakenNull = false;
+  #hasIgnoredNull = false;
 
   /** A note for the verdict, if nothing has shown what the program means by null. */
   get doubt(): string | undefined {
-    if (!this.#hasTakenNull || this.#reporting.size > 0) return undefined;
-    return 'the client program has only written null as `seen`, which says that the key was missing. It must leave out a value that it does not know';
+    if (this.#reporting.size > 0) return undefined;
+    if (this.#hasTakenNull)
+      return 'the client program has only written null as `seen`, which says that the key was missing. It must leave out a value that it does not know';
+    if (!this.#hasIgnoredNull) return undefined;
+    return 'no `seen` of the client program was checked, because it had only empty values, like its unset fields. If null says that the key was missing, leave the unset fields out';
   }
 
   /** The answer to this operation, without a `seen` that may only be unset. Takes all answers in their order. */
@@ -30,7 +34,10 @@ export class SeenValues {
     }
     if (this.#reporting.has(f)) return fields;
     const hasUnsetField = ['value', 'hint', 'node'].some((name) => unsetValues.includes(fields[name]));
-    if (this.#writesUnset || hasUnsetField) return others;
+    if (this.#writesUnset || hasUnsetField) {
+      this.#hasIgnoredNull ||= seen === null;
+      return others;
+    }
     if (seen === null) this.#hasTakenNull = true;
     return fields;
   }

@@ -153,8 +153,9 @@ export class RunFaults {
     const { stuckNodes } = this.#executor;
     const last = this.#options.decisions.toPlan().faults.at(-1);
     if (stuckNodes === undefined || last === undefined) return undefined;
-    const who = stuckNodes.length === 0 ? 'the system' : stuckNodes.join(', ');
-    return [`stopped injecting faults after ${last.id} (${last.kind}): ${who} did not recover`];
+    // A system that serves fails that check too if it has lost effects.
+    const why = stuckNodes.length === 0 ? 'the system failed the check that followed' : `${stuckNodes.join(', ')} did not recover`;
+    return [`stopped injecting faults after ${last.id} (${last.kind}): ${why}`];
   }
 
   #createView(): RunView {

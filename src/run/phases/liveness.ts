@@ -331,7 +331,8 @@ function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
     const kinds = [...new Set(errors)];
     const counted = kinds.map((kind) => `${kind} (${errors.filter((error) => error === kind).length})`);
     const reads = `none of its ${errors.length} final reads was answered within ${formatDuration(plan.phases.finalReadsMs)}`;
-    const message = `${node} was up and held the same data as the others after every fault had ended, but ${reads}: ${counted.join(', ')}. If it needs longer to recover, raise \`finalReads\` in the suite.`;
+    const state = plan.system.nodes.length > 1 ? 'was up and held the same data as the others' : 'was up';
+    const message = `${node} ${state} after every fault had ended, but ${reads}: ${counted.join(', ')}. If it needs longer to recover, raise \`finalReads\` in the suite.`;
     return [
       {
         rule: 'no-answer',
