@@ -53,6 +53,8 @@ interface CommonOptions {
   readonly nemesis?: string | readonly string[];
   /** Names of scenarios, or `all`: one run for each, on a fresh cluster. `nemesis` then limits their kinds of fault. */
   readonly scenario?: string | readonly string[];
+  /** The set of defaults. Default: that of the suite, or the newest without one. */
+  readonly edition?: 1 | 2;
   readonly nodes?: number;
   readonly concurrency?: number;
   /** Operations per second of all clients together; 0: as fast as answers come. */

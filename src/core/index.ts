@@ -14,6 +14,7 @@ export * from './consistency.ts';
 export * from './container.ts';
 export * from './crash-search.ts';
 export * from './deadline.ts';
+export * from './editions.ts';
 export * from './edn.ts';
 export * from './elections.ts';
 export * from './error.ts';

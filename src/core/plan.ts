@@ -1,4 +1,5 @@
 import type { ConsistencyLevel } from './consistency.ts';
+import type { Edition } from './editions.ts';
 import type { FaultStep } from './fault.ts';
 import { type FaultSpec, randomFaults } from './faults/kinds.ts';
 import type { InvariantPlan } from './invariants.ts';
@@ -28,6 +29,8 @@ export interface Plan {
   /** 0 to 2^53-1. */
   readonly seed: number;
   readonly world: WorldName;
+  /** Absent: 1. */
+  readonly edition?: Edition;
   readonly system: SystemPlan;
   readonly workload: WorkloadPlan;
   readonly load: LoadPlan;

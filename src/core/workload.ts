@@ -1,5 +1,6 @@
 import type { About } from './about.ts';
 import type { Checker, SequentialModel } from './checker.ts';
+import { hasDefault } from './editions.ts';
 import { badInput } from './error.ts';
 import type { InvariantPlan } from './invariants.ts';
 import type { Json } from './json.ts';
@@ -151,13 +152,14 @@ export function workloadDefaults({ name, operations, keyCount = 5, operationsPer
   return { name, keyCount, operationsPerRotation, mix, ...(invariants && { invariants }) };
 }
 
-/** The part of a plan that makes clients share their keys. It is empty if `chosen` asks for a rotation, or if a baseline was measured with one. */
+/** The part of a plan that makes clients share their keys. It is empty if `chosen` asks for a rotation, and in edition 0. */
 export function keySharing(
   { changesPerKey }: Workload,
   chosen: Partial<WorkloadPlan>,
-  hasOldBaseline = false,
+  entry: Pick<Plan, 'edition'> = {},
 ): Pick<WorkloadPlan, 'changesPerKey'> {
-  return changesPerKey === undefined || chosen.operationsPerRotation !== undefined || hasOldBaseline ? {} : { changesPerKey };
+  const isShared = chosen.operationsPerRotation === undefined && hasDefault(entry, 'shared-keys');
+  return isShared && changesPerKey !== undefined ? { changesPerKey } : {};
 }
 
 export interface DrawContext {

@@ -1,6 +1,6 @@
 /** Lists the entries of a suite file: applies `defaults`, and makes an entry of each combination of a `matrix`. */
 import { parse } from 'node:path';
-import { brief, isJsonObject, type MatrixPlace, planNameLengthMax } from '../core/index.ts';
+import { brief, defined, isJsonObject, type MatrixPlace, planNameLengthMax } from '../core/index.ts';
 import { badValue, type Path, type Problem } from './problems.ts';
 import type { FileEntry, FileGate, FileKnobs, SuiteFile } from './suite.ts';
 import { entryKeys } from './suite-schema.ts';
@@ -12,8 +12,8 @@ export const ALL_ENTRIES_MAX = 10_000;
 export const ALL_SEEDS_MAX = 10_000_000;
 export const COMBINATIONS_MAX = 1000;
 
-/** The keys at the top of a suite that also apply to its stored plans. */
-const keysForPlans: readonly string[] = ['gate', 'known'];
+/** The keys of an entry that may also stand beside `entries`, for the whole suite. */
+const keysOfWholeSuite: readonly string[] = ['edition', 'gate', 'known'];
 
 /** One entry after the defaults and its values of the matrix are applied. The place of each key in the file is kept. */
 export interface ExpandedEntry {
@@ -71,12 +71,11 @@ interface Listed {
 
 function listEntries(file: SuiteFile, problems: Problem[]): Listed[] {
   const { name, description: _description, defaults, entries, plans, ...own } = file;
-  const describesRuns = (entries ?? defaults) !== undefined || Object.keys(own).some((key) => !keysForPlans.includes(key));
+  const describesRuns = (entries ?? defaults) !== undefined || Object.keys(own).some((key) => !keysOfWholeSuite.includes(key));
   if (plans !== undefined && !describesRuns) return [];
   if (entries === undefined) return [{ entry: own, path: [], name }];
   for (const key of entryKeys()) {
-    // A gate and known findings at the top apply to the whole suite.
-    if (key === 'gate' || key === 'known' || !Object.hasOwn(own, key)) continue;
+    if (keysOfWholeSuite.includes(key) || !Object.hasOwn(own, key)) continue;
     const message = `misplaced key "${key}" beside \`entries\`; put it into \`defaults\`, or into an entry`;
     problems.push({ code: 'unknown-key', path: [key], at: 'key', message });
   }
@@ -88,7 +87,7 @@ interface Merged extends ExpandedEntry {
 }
 
 export function merge(file: SuiteFile, entry: FileEntry, path: Path, name: string): Merged {
-  const { matrix = {}, name: _name, ...merged } = { ...file.defaults, ...entry };
+  const { matrix = {}, name: _name, ...merged } = { ...defined({ edition: file.edition }), ...file.defaults, ...entry };
   const pathOf = (key: keyof FileEntry): Path => [
     ...(Object.hasOwn(entry, key) || file.defaults?.[key] === undefined ? path : ['defaults']),
     key,

@@ -27,7 +27,7 @@ export {
   throwProblems,
   type YamlDialect,
 } from './problems.ts';
-export { findSuite, listShippedSuites, shippedSuite } from './shipped-suites.ts';
+export { findSuite, isShippedSuite, listShippedSuites, shippedSuite } from './shipped-suites.ts';
 export type { FindingNames, KnownModule, KnownNames, OpenKey, Suite, SuiteEntry, SuitePlans } from './suite.ts';
 export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';

@@ -1,5 +1,5 @@
 /** The suites that come with Faultline. A command takes their names in place of a file. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput, didYouMean, isJsonObject, packageUrl } from '../core/index.ts';
@@ -25,6 +25,11 @@ export function listShippedSuites(): { name: string; description: string }[] {
 
 export function shippedSuite(name: string): string {
   return fileURLToPath(packageUrl(`workloads/suites/${name}.yaml`));
+}
+
+/** Whether the file is one of ours, by whatever path it was named. */
+export function isShippedSuite(file: string): boolean {
+  return realpathSync(dirname(file)) === realpathSync(dirname(shippedSuite('smoke')));
 }
 
 function shippedNames(): string[] {

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import {
   type CorePlan,
   consistencyLevels,
+  editions,
   getOrInsert,
   isJsonObject,
   type JsonObject,
@@ -112,6 +113,11 @@ function buildSuiteSchema(systemFaults: readonly string[]) {
   const entryShape = {
     name: z.exactOptional(planName.describe('Name of the entry; its runs are called SUITE-NAME')),
     description: z.exactOptional(z.string()),
+    edition: z.exactOptional(
+      z
+        .literal(editions, { error: `expected ${editions.join(' or ')}` })
+        .describe('The set of defaults. A newer one tests more; default 1, so that an existing suite keeps its runs'),
+    ),
     ...(mapShape((schema) => z.exactOptional(schema)) as unknown as Optional<Knobs>),
     matrix: z.exactOptional(z.strictObject(matrix).describe('Lists of values for keys; each combination becomes one entry')),
     seeds: z.exactOptional(

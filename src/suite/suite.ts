@@ -1,5 +1,6 @@
 import type {
   ConsistencyLevel,
+  Edition,
   Expectation,
   FaultKind,
   FaultStep,
@@ -77,8 +78,8 @@ export interface SuiteEntry {
   readonly scenarios?: readonly string[];
   /** After that replacement: the zero-based index of the suite's entry that this one comes from. */
   readonly sourceIndex?: number;
-  /** Its baseline has no `planVersion`. The entry keeps the faults that were measured: a fixed pace, and in simulation the swarm. */
-  readonly hasOldBaseline?: true;
+  /** Absent: 1. */
+  readonly edition?: Edition;
 }
 
 /** `pace`: the interval and the duration are the defaults of `--nemesis`, which follow `timing` but are not drawn. */
@@ -175,6 +176,8 @@ export interface SuiteFile extends FileEntry {
 export interface FileEntry extends FileKnobs {
   readonly name?: string;
   readonly description?: string;
+  /** At the top, it applies to every entry that names none. */
+  readonly edition?: 1 | 2;
   /** Lists of values for keys: one entry is created for each combination. */
   readonly matrix?: { readonly [K in keyof FileKnobs]: readonly Exclude<FileKnobs[K], undefined>[] };
   readonly seeds?: number | string | readonly (number | string)[];

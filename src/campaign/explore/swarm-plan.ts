@@ -139,7 +139,7 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
   return {
     ...entry,
     system: { ...entry.system, nodes, variants: variantsFor(entry.system.variants, entry.system.nodes, nodes), config },
-    workload: { ...drawWorkload(seed, workload, kept.workload), ...keySharing(workload, kept.workload, entry.hasOldBaseline) },
+    workload: { ...drawWorkload(seed, workload, kept.workload), ...keySharing(workload, kept.workload, entry) },
     load: drawLoad(seed, timing, workload, { ...rateOf(entry, world), ...kept.load }),
     phases: byHand ? entry.phases : { ...entry.phases, safetyMs: kept.phases.safetyMs ?? drawTimeLimitMs(seed, timing) },
     // Random faults are drawn separately, for the new cluster.

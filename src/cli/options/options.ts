@@ -4,7 +4,17 @@
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ExploreStrategy } from '../../campaign/index.ts';
-import { type ConsistencyLevel, loadKeys, parseConsistency, type Shard, startedWorldNames, type WorldName } from '../../core/index.ts';
+import {
+  type ConsistencyLevel,
+  type Edition,
+  editions,
+  loadKeys,
+  newestEdition,
+  parseConsistency,
+  type Shard,
+  startedWorldNames,
+  type WorldName,
+} from '../../core/index.ts';
 import { addAlias, withDeprecatedValues } from './deprecated.ts';
 import { parseShard } from './shard.ts';
 
@@ -27,6 +37,7 @@ export interface SubjectFlags {
   readonly consistency?: ConsistencyLevel;
   readonly nemesis?: string;
   readonly scenario?: string;
+  readonly edition?: Edition;
   readonly nodes?: number;
   readonly concurrency?: number;
   readonly rate?: number;
@@ -74,6 +85,7 @@ export const subjectOptions: readonly Option[] = [
     '--scenario <names>',
     'scenarios to run, each on a fresh cluster, separated by commas (faultline list scenarios), or all',
   ).argParser(joinRepeated),
+  new Option('--edition <n>', `set of defaults; default: that of the suite, or ${newestEdition} without one`).argParser(parseEdition),
   new Option('--nodes <n>', 'number of nodes').argParser(wholeNumber(1, MAX_NODES)),
   new Option('--concurrency <n>', 'number of concurrent clients').argParser(wholeNumber(1, loadKeys.concurrency.max)),
   new Option('--rate <n>', 'operations per second of all clients; 0: no limit').argParser(wholeNumber(0, MAX_RATE)),
@@ -90,6 +102,12 @@ export const subjectOptions: readonly Option[] = [
     ).choices(strategies),
   ),
 ];
+
+function parseEdition(text: string): Edition {
+  const edition = editions.find((each) => `${each}` === text);
+  if (edition === undefined) throw new InvalidArgumentError(`Expected ${editions.join(' or ')}.`);
+  return edition;
+}
 
 function joinRepeated(list: string, earlier: string | undefined): string {
   return earlier === undefined ? list : `${earlier},${list}`;
@@ -225,7 +243,7 @@ export function addFormatOption(command: Command): Command {
 const optionGroups: Readonly<Record<string, string>> = {
   'What to test:': '--system --world --attach --nodes --binary --upgrade-to --node-arg --env --bug',
   'Load:': '--workload --isolation --concurrency --rate --time-limit',
-  'Faults:': '--nemesis --scenario --plan --explore',
+  'Faults:': '--nemesis --scenario --edition --plan --explore',
   'Checks:': '--consistency --checkers --known --update-baseline',
   'Which runs:': '--seed --budget --repeat --jobs --grep --grep-invert --shard --last-failed',
   'When to stop:': '--bail --keep-going --stop-on-violation --keep-running',

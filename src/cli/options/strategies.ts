@@ -1,6 +1,6 @@
 /** Which strategy draws the plan of a simulated run if `--explore` names none. */
 import { baselineFileOf, drawPlan, type ExploreStrategy, readBaseline, type SeedStrategies } from '../../campaign/index.ts';
-import { fixedNodesOf, orUndefined, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
+import { fixedNodesOf, hasDefault, orUndefined, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
 import { systemOf } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { SubjectFlags } from './options.ts';
@@ -8,7 +8,7 @@ import { onlyScenarioOf } from './scenario-entries.ts';
 
 /** The strategy of `run`. A directed plan and an entry with scenarios run as they do on real processes. */
 export function strategyOf(entry: SuiteEntry, { explore, plan }: SubjectFlags): ExploreStrategy {
-  const runsScenarios = hasScenarios(entry) && entry.hasOldBaseline !== true;
+  const runsScenarios = hasScenarios(entry) && hasDefault(entry, 'scenarios-in-simulation');
   return explore ?? (plan !== undefined || runsScenarios ? 'random' : 'swarm');
 }
 
@@ -40,7 +40,7 @@ export function hasScenarios({ nemesis }: SuiteEntry): boolean {
   return nemesis.kind === 'random' && nemesis.hasScenarios === true;
 }
 
-/** Sets `hasOldBaseline`, and says where that costs the scenarios. A file that cannot be read is left to the gate. */
+/** An entry whose baseline has no `planVersion` keeps the faults that were measured: it gets edition 0. A file that cannot be read is left to the gate. */
 export function markOldBaselines(
   entries: readonly SuiteEntry[],
   systems: Systems,
@@ -58,6 +58,6 @@ export function markOldBaselines(
       process.stderr.write(
         `faultline: ${entry.name}: its baseline was measured with --explore swarm, which has no failover scenarios, so these runs use that too. \`run --world simulated --update-baseline\` measures it with the scenarios\n`,
       );
-    return { ...entry, hasOldBaseline: true };
+    return { ...entry, edition: 0 };
   });
 }

@@ -13,6 +13,7 @@ import {
   type Ms,
   maxNodesOf,
   messageOf,
+  newestEdition,
   type Plan,
   planNameLengthMax,
   type ResolvedSystem,
@@ -48,6 +49,7 @@ import {
 import {
   type FaultProblem,
   findSuite,
+  isShippedSuite,
   type KnownModule,
   type KnownNames,
   loadSuite,
@@ -110,7 +112,9 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
           flags,
           entries.map((entry) => findSystem(systems, system ?? entry.system)),
         );
-  const changed = entries.map((entry) => {
+  const isOurs = suite === undefined || isShippedSuite(suite);
+  const changed = entries.map((written) => {
+    const entry = withEdition(written, flags, isOurs);
     const found = findSystem(systems, system ?? entry.system);
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
@@ -134,6 +138,12 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
   const used = changed.map(({ system: { name, from } }) => from ?? name);
   requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used), used);
   return { name, ...defined({ file: suite, plans }), entries: splitByScenario(changed, systems, suite === undefined), systems };
+}
+
+/** The built-in and shipped suites have the newest edition. */
+function withEdition(entry: SuiteEntry, flags: SubjectFlags, isOurs: boolean): SuiteEntry {
+  const edition = flags.edition ?? (isOurs ? newestEdition : entry.edition);
+  return { ...entry, ...defined({ edition }) };
 }
 
 /** The only entry of the suite that the system gets if none is given. */

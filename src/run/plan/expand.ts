@@ -9,6 +9,7 @@ import {
   defaultWorkloadOf,
   defined,
   didYouMean,
+  editionOf,
   faultKinds,
   findSystem,
   fixedNodesOf,
@@ -146,6 +147,7 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
     name: entry.name,
     seed,
     world: worldFor(system, world),
+    ...(editionOf(entry) !== 1 && { edition: editionOf(entry) }),
     system: {
       ...entry.system,
       ...(entry.system.from === undefined
@@ -157,7 +159,7 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
     },
     workload: supported(system, workload, {
       ...workloadDefaults(workload),
-      ...keySharing(workload, entry.workload, entry.hasOldBaseline),
+      ...keySharing(workload, entry.workload, entry),
       ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
       ...entry.workload,
       ...defined({ consistency: levelOf(entry, system, config, [...checkerNames(workload.checkers), ...checkers]) }),

@@ -32,7 +32,7 @@ interface FaultsRequest {
 
 /** All faults of a system with services are added during its run, because they depend on the links that it uses. */
 export function planFaults(
-  { nemesis, open, load, hasOldBaseline, system: { nodes, args } }: SuiteEntry,
+  { nemesis, open, load, edition, system: { nodes, args } }: SuiteEntry,
   request: FaultsRequest,
 ): Pick<Plan, 'faults' | 'faultsDrawn' | 'aims'> {
   if (nemesis.kind !== 'random') return { faults: nemesis.kind === 'none' ? [] : nemesis.steps };
@@ -48,7 +48,7 @@ export function planFaults(
   const hasScenarios = nemesis.hasScenarios === true && !isPaced && !isQuick;
   const hasDefaultFaults = open?.includes('faults') === true;
   const extent = nemesis.hasAllScenarios === true ? 'all' : 'default';
-  const newScenarios = isAlone || (hasDefaultFaults && hasOldBaseline !== true) ? extent : undefined;
+  const newScenarios = isAlone || (hasDefaultFaults && edition !== 0) ? extent : undefined;
   const allowsFullSpeed = open?.includes('rate') === true || (load.ratePerSecond ?? 0) === 0;
   const ofScenarios = hasScenarios ? scenarioAimsOf({ ...schedule, only, hasDefaultFaults, newScenarios, allowsFullSpeed }) : {};
   const isDrawn = request.services === undefined && ofScenarios.hasFailovers !== true && !isAlone;

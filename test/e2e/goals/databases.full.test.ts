@@ -181,7 +181,7 @@ it('the second run of a budget has each scenario and each fault of the system', 
 
 it.each(['random', 'swarm'] as const)('with %s, an entry with an older baseline keeps the load that was measured', async (strategy) => {
   const { entries, systems: known } = await subjectWithoutPlans('smoke', { bug: [], workload: 'list-append' }, 'simulated');
-  const both = entries.flatMap((entry) => [entry, { ...entry, hasOldBaseline: true as const }]);
+  const both = entries.flatMap((entry) => [entry, { ...entry, edition: 0 as const }]);
   const [fresh, measured] = both.map((entry) => drawPlan(entry, 1, strategy, { workload: 'list-append' }, known).plan);
   expect(fresh?.workload).toHaveProperty('changesPerKey');
   expect(fresh?.aims?.databaseScenarios).toBe(strategy === 'random' ? 'default' : undefined);

@@ -1,0 +1,34 @@
+/**
+ * An edition is a set of defaults. A suite or a stored plan keeps its edition, so new defaults change no result that somebody relies on.
+ * Edition 0 is only for entries whose baseline has no `planVersion`. A scenario names its first edition in its own registry.
+ */
+export type Edition = 0 | 1 | 2;
+
+/** The editions that a user may choose. */
+export const editions = [1, 2] as const;
+export const newestEdition: Edition = 2;
+
+/** The first edition of each default. */
+const firstEditions = {
+  /** The clients of a workload with `changesPerKey` share their keys. */
+  'shared-keys': 1,
+  /** Drawn faults last as long as the system's `timing` needs. */
+  'pace-by-timing': 1,
+  /** A simulated run of an entry with scenarios has these, and no swarm. */
+  'scenarios-in-simulation': 1,
+  /** A `durable` system of an ordinary user gets FUSE disks in the world `local`, so that it can lose power. */
+  'fuse-disks-in-local': 2,
+} as const satisfies Record<string, Edition>;
+
+interface WithEdition {
+  readonly edition?: Edition | undefined;
+}
+
+/** Plans and entries that name no edition have the first. */
+export function editionOf({ edition = 1 }: WithEdition): Edition {
+  return edition;
+}
+
+export function hasDefault(planOrEntry: WithEdition, name: keyof typeof firstEditions): boolean {
+  return editionOf(planOrEntry) >= firstEditions[name];
+}
