@@ -4,6 +4,7 @@
  */
 
 export type * from './about.ts';
+export * from './agenda.ts';
 export * from './attachment.ts';
 export * from './bug-table.ts';
 export * from './call-stories.ts';

@@ -1,3 +1,4 @@
+import type { Agenda } from './agenda.ts';
 import type { ConsistencyLevel } from './consistency.ts';
 import type { Edition } from './editions.ts';
 import type { FaultStep } from './fault.ts';
@@ -67,29 +68,33 @@ export interface Plan {
   readonly simulation?: SimulationPlan;
 }
 
-export interface AimsPlan {
+/** What implies the agenda in a plan that has none. New plans repeat it here, for modules and scripts. */
+export interface EarlierAims {
+  /** The run has the failover scenarios. */
+  readonly hasFailovers?: true;
+  /** The time that a system with services gets for `repeated-stalls`, beyond its time limit. */
+  readonly stallsMs?: Ms;
+  /** Which of the scenarios for databases the run has: those of a default run, or all. */
+  readonly databaseScenarios?: 'default' | 'all';
+  /** Recovery is judged and written keys are read back after each scenario. */
+  readonly isChecked?: true;
+}
+
+export interface AimsPlan extends EarlierAims {
   /** The names of the random faults that may be added. */
   readonly randomFaults: readonly string[];
   /** How long such a fault lasts, unless it must outlast a failover. */
   readonly durationMs: Ms;
   /** Only for a system with services whose suite sets it: the average time from the start of one fault to that of the next. */
   readonly intervalMs?: Ms;
-  /** The run has the failover scenarios. Without services they fill the time limit, instead of a schedule that was drawn before the run. */
-  readonly hasFailovers?: true;
   /** Only if a system with services gets the scenarios for applications: the longest outage of each depth, in rising order. */
   readonly outagesMs?: readonly Ms[];
-  /** The time that such a system gets for `repeated-stalls`, beyond its time limit. Absent if the run keeps the scenarios of earlier releases. */
-  readonly stallsMs?: Ms;
   /** The names of further random faults, which only the scenarios that need them inject. They have no goals of their own. */
   readonly scenarioFaults?: readonly string[];
-  /** Which of the scenarios for databases the run has: those of a default run, or all. With `all`, no failover is left out for lack of time. */
-  readonly databaseScenarios?: 'default' | 'all';
   /** The user has given no rate, so a scenario may lift it. */
   readonly allowsFullSpeed?: true;
   /** The faults of the system that have a `purpose`. They restart and empty nodes only through the harness, which checkers rely on. */
   readonly faultsWithPurpose?: readonly string[];
-  /** Recovery is judged and written keys are read back after each scenario. Absent in plans of earlier releases, which replay without that. */
-  readonly isChecked?: true;
   /** The run repeats this scenario, and has no other faults. */
   readonly only?: ScenarioSelection;
   /** What `shrink` has kept of a run: each repeat has these scenarios in this order. The last one is that of `only`. */
@@ -101,6 +106,8 @@ export interface AimsPlan {
    * order, each as soon as the system works again.
    */
   readonly added: readonly string[];
+  /** Absent in plans of earlier releases. `agendaOf` gives that of any plan. */
+  readonly agenda?: Agenda;
 }
 
 /** Whether the run goes on after its time limit until the goals of its faults are met. */

@@ -1,4 +1,5 @@
 /** What a scenario can see of its run. Nothing here changes the run. */
+import type { Agenda } from './agenda.ts';
 import type { FaultReport, FaultStep } from './fault.ts';
 import type { FaultGoal, FaultPurpose } from './faults/description.ts';
 import type { FaultSpec } from './faults/kinds.ts';
@@ -32,6 +33,8 @@ export interface ScenarioView {
 export interface FullScenarioView extends ScenarioView {
   /** The plan as it was given. */
   readonly plan: Plan;
+  /** Which of Faultline's scenarios the run has. */
+  readonly agenda: Agenda;
   /** The services that keep running. Each is always the same object. */
   readonly services: FindsServices & readonly ServiceView[];
   /** Those of them that promise to replace their leader. */

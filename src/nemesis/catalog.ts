@@ -1,5 +1,6 @@
 /** The scenarios and schedules, for `faultline list` and the manual. */
-import { registry, type ScenarioGroup } from '../scenarios/index.ts';
+import type { ScenarioGroup } from '../core/index.ts';
+import { registry } from '../scenarios/index.ts';
 import { loadDuringFaults } from './profiles/load-during-faults.ts';
 import { pacedFaults } from './profiles/paced-faults.ts';
 import { serviceRounds } from './profiles/service-rounds.ts';

@@ -6,6 +6,8 @@
  *
  * The phases of a run use no promises, so a method that waits is a generator of callbacks.
  */
+
+import { hasGroup } from '../agenda/index.ts';
 import {
   type Bound,
   brokenLinksOf,
@@ -34,7 +36,6 @@ import { aimedAtReplicas } from './aim-at-replicas.ts';
 import type { DecisionLog } from './decision-log.ts';
 import type { Nemesis } from './nemesis.ts';
 import { dials, type RunView } from './run-view.ts';
-import { hasGroup } from './selection.ts';
 
 /** How long all nodes get to work again. After that, probes and queries decide whether they have recovered. */
 export const WORK_BOUND: Bound = { ms: 3000 };

@@ -16,6 +16,7 @@ export {
   unmetByRandomFault,
   unmetNeed,
 } from './fault-needs.ts';
+export { SILENT_GOAL_ID } from './left-out.ts';
 export type { MissingVoter } from './membership.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
 export { chooseFaults } from './profiles/index.ts';
@@ -41,6 +42,4 @@ export {
   takesNodeAway,
   upgrade,
 } from './schedules/index.ts';
-export { FAILOVER_NODES_MIN, SILENT_OPTIONS } from './selection.ts';
-export { SILENT_GOAL_ID } from './silent-goal.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';

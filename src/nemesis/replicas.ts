@@ -1,4 +1,6 @@
 /** Causes and follows the failovers of one service. `ScenarioCluster` describes what scenarios get of it. */
+
+import { FAILOVER_NODES_MIN } from '../agenda/index.ts';
 import {
   awaitEnd,
   defaultTiming,
@@ -21,7 +23,6 @@ import {
 import { takeAway } from '../scenarios/index.ts';
 import { allowedFaults, allowedNames, drawAt, roleIn } from './allowed-faults.ts';
 import { dials, type RunView } from './run-view.ts';
-import { FAILOVER_NODES_MIN } from './selection.ts';
 
 /** Scenarios act within a round trip of what they see. */
 const POLL_MS: Ms = 4;

@@ -1,22 +1,24 @@
 /** What the scenarios of a run add to its verdict: a result for each scenario and place, their goals, and remarks. */
+import { adviceFor, describeReasons, FAILOVER_NODES_MIN } from '../agenda/index.ts';
 import {
   drawnFaultsMax,
+  type FullScenarioView,
   formatDuration,
   type Goal,
   goal,
   messageOf,
   type ScenarioResult,
   type ScenarioSelection,
+  servicesOf,
   testOfScenarios,
 } from '../core/index.ts';
 import { causesFailovers } from '../scenarios/index.ts';
 import { kindsWithGoals } from './allowed-faults.ts';
+import { lackingFaultRemarks, leftOutGoals, leftOutResults } from './left-out.ts';
 import { longerOutageGoals } from './profiles/depths.ts';
 import type { RunView } from './run-view.ts';
 import type { ScenarioRunner } from './runner.ts';
-import { describeMiss, rankStanding, type ScenarioCase, type Standing } from './scenario-case.ts';
-import { groupGoals, unselectedResults, whyNoFailover } from './selection.ts';
-import { leftOutSilentGoals } from './silent-goal.ts';
+import { describeMiss, type Obstacle, rankStanding, type ScenarioCase, type Standing } from './scenario-case.ts';
 
 export interface ScenarioVerdict {
   readonly goals: readonly Goal[];
@@ -31,7 +33,7 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const { run } = runner;
   const { aims } = run.plan;
   const standings = runner.cases.flatMap((each) => finalStandings(each, run).map((standing) => ({ ...standing, of: each })));
-  const remarks = [...runner.remarks, ...scheduleRemarks(runner)];
+  const remarks = [...runner.remarks, ...scheduleRemarks(runner), ...lackingFaultRemarks(runner)];
   if (aims?.only !== undefined) {
     const bestFirst = standings.toSorted((a, b) => rankStanding(b) - rankStanding(a));
     const own = bestFirst.filter(({ result }) => result.scenario === aims.only?.name);
@@ -43,8 +45,8 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const listed = aims === undefined ? [] : standings.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
   const wasInterrupted = runner.cases.some(({ attempts }) => attempts.some(({ result }) => result === undefined));
   return {
-    goals: [...goals, ...longerOutageGoals(runner), ...leftOutSilentGoals(runner), ...groupGoals(run)],
-    results: [...listed.map(({ result }) => result), ...unselectedResults(run)],
+    goals: [...goals, ...longerOutageGoals(runner), ...leftOutGoals(runner)],
+    results: [...listed.map(({ result }) => result), ...leftOutResults(runner)],
     remarks: run.hasViolation() || wasInterrupted ? remarks : [...remarks, ...moduleRemarks(listed)],
   };
 }
@@ -71,11 +73,19 @@ function finalStandings(own: ScenarioCase, run: RunView): Standing[] {
   try {
     const standings = own.standings();
     if (standings.length > 0 || (registration !== undefined && !view.isAlone)) return standings;
-    return [own.standingWithoutPlace(causesFailovers(registration) && run.clusters.length === 0 ? whyNoFailover(run) : undefined)];
+    return [own.standingWithoutPlace(causesFailovers(registration) && run.clusters.length === 0 ? whyNoFailover(view) : undefined)];
   } catch (error) {
     if (registration !== undefined) throw error;
     return [own.standingWithoutPlace({ lack: messageOf(error), advice: 'Correct the scenario' })];
   }
+}
+
+/** Why no service of the run gets a failover scenario. */
+function whyNoFailover({ plan, agenda }: FullScenarioView): Obstacle {
+  if (servicesOf(plan.system).some(({ nodes }) => nodes.length >= FAILOVER_NODES_MIN))
+    return { lack: describeReasons(['no-failover']), advice: adviceFor(['no-failover'], agenda, plan) };
+  if (plan.system.services === undefined) return { lack: 'the cluster has fewer than three nodes', advice: 'Use --nodes 3 or more' };
+  return { lack: 'no service has three or more nodes', advice: 'If a service is replicated, give it `replicas: 3` or more' };
 }
 
 /** The only required goal of a single scenario is that it was triggered at some place. The best standing comes first. */

@@ -3,7 +3,10 @@
  * scenario, heals, judges the recovery, reads the written keys back, and records the attempt. So no
  * later fault repairs or overwrites what a scenario has broken. The profiles decide the order.
  */
+
+import { agendaOf } from '../agenda/index.ts';
 import {
+  type Agenda,
   awaitEnd,
   awaitWork,
   type Bound,
@@ -15,13 +18,17 @@ import {
   formatDuration,
   getOrInsert,
   heal,
+  isLeftOutFor,
   type Ms,
+  type ResolvedSystem,
   readBack,
   type ScenarioPlace,
   type Script,
+  selectedItem,
   sleep,
   waitFor,
 } from '../core/index.ts';
+import { type Registration, registry } from '../scenarios/index.ts';
 import { asScenario } from './combinators.ts';
 import { WORK_BOUND } from './executor.ts';
 import { Replicas } from './replicas.ts';
@@ -29,7 +36,6 @@ import type { RunView, ServiceLink } from './run-view.ts';
 import { type CallResult, ownChecks, ScenarioCall, type ScenarioChecks } from './scenario-call.ts';
 import { type Attempt, nameOfPlace, ScenarioCase } from './scenario-case.ts';
 import { createScenarioView, serviceNamed } from './scenario-view.ts';
-import { hasGroup, hasTurn, selectedScenarios } from './selection.ts';
 
 /** Each fault costs time in proportion to those before it. */
 export const SCENARIO_FAULTS_MAX = 10_000;
@@ -63,8 +69,6 @@ export class ScenarioRunner {
   playing: string | undefined;
   /** Whether the scenarios within the time limit are over, and only goals keep the run going. */
   isInOvertime = false;
-  /** Plans of earlier releases, and those without scenarios, have no checks after a scenario. */
-  readonly #isChecked: boolean;
   readonly #faultsMax: number;
   readonly #replicas = new Map<string, Replicas>();
   #frozenLinks: readonly ServiceLink[] | undefined;
@@ -72,18 +76,19 @@ export class ScenarioRunner {
 
   /** `checksOf`: for the module's scenario of this name. */
   constructor(run: RunView, checksOf: (name: string) => ScenarioChecks) {
-    const { aims, phases } = run.plan;
+    const agenda = agendaOf(run);
     this.run = { ...run, links: () => this.#asFrozen(run.links()) };
-    this.view = createScenarioView(this.run);
-    this.endMs = phases.safetyMs;
-    this.#isChecked = aims?.isChecked === true;
-    this.#faultsMax = this.#isChecked ? SCENARIO_FAULTS_MAX : drawnFaultsMax;
+    this.view = createScenarioView(this.run, agenda);
+    this.endMs = run.plan.phases.safetyMs;
+    this.#faultsMax = agenda.checksRecovery ? SCENARIO_FAULTS_MAX : drawnFaultsMax;
 
     const common = { run: this.run, knownReplicas: (name: string) => this.#replicas.get(name), hasMissedStart: () => this.#hasMissedStart };
-    const ours = selectedScenarios(run).map(
+    const ours = ourScenariosOf(agenda, run.system).map(
       (registration) => new ScenarioCase({ ...common, scenario: registration.scenario, registration, view: this.view, checks: ownChecks }),
     );
-    const wanted = (run.system.catalog.scenarios ?? []).filter(({ name }) => hasTurn(run.plan, name));
+    const wanted = (run.system.catalog.scenarios ?? []).filter(
+      ({ name }) => !this.view.isAlone || selectedItem(agenda, name) !== undefined,
+    );
     // Each gets its own view, so that a list that it sorts or empties changes nothing for the others.
     const ofModule = wanted.map(
       (scenario) =>
@@ -91,7 +96,7 @@ export class ScenarioRunner {
           ...common,
           scenario,
           registration: undefined,
-          view: createScenarioView(this.run),
+          view: createScenarioView(this.run, agenda),
           checks: checksOf(scenario.name),
         }),
     );
@@ -136,7 +141,7 @@ export class ScenarioRunner {
 
   /** A slow start delays the scenarios, and takes none of their time. Returns whether the load has got going. */
   *awaitStart(hasStarted: () => boolean): Script<boolean> {
-    if (!this.#isChecked) return true;
+    if (!this.view.agenda.checksRecovery) return true;
     const { readyTimeoutMs, convergenceMs, safetyMs } = this.run.plan.phases;
     const fromMs = this.run.elapsedMs();
     const ms = safetyMs + readyTimeoutMs + convergenceMs;
@@ -191,7 +196,7 @@ export class ScenarioRunner {
       yield* awaitEnd();
       if (!(yield* this.settle(replicas))) return false;
       // The next election, snapshot or change of members would repair a node that stays behind.
-      if (hasGroup(this.run.plan, 'database')) yield* this.#check(demandCatchUp());
+      if (this.view.agenda.groups.includes('database')) yield* this.#check(demandCatchUp());
     }
     yield* this.#check(readBack());
     return true;
@@ -207,7 +212,7 @@ export class ScenarioRunner {
   }
 
   *#check<Result>(script: Script<Result>): Script<Result | undefined> {
-    if (!this.#isChecked) return undefined;
+    if (!this.view.agenda.checksRecovery) return undefined;
     const fromMs = this.run.elapsedMs();
     const result = yield* script;
     this.checkingMs += this.run.elapsedMs() - fromMs;
@@ -217,4 +222,19 @@ export class ScenarioRunner {
   #nowMs(): Ms {
     return this.run.activity.loadFromMs + this.run.elapsedMs();
   }
+}
+
+/**
+ * The selected scenarios, in the order of the registry. Those that a default run only names are among them, because a case finds out at
+ * which places they could run, and what else they would need.
+ */
+function ourScenariosOf({ profile, groups, items }: Agenda, { catalog: { scenarios = [] } }: ResolvedSystem): Registration[] {
+  const isCase = ({ scenario: { name }, group }: Registration): boolean => {
+    const item = items.find(({ scenario }) => scenario === name);
+    // A module's scenario takes the name from one of ours, unless a profile calls that one itself.
+    const isReplaced = scenarios.some((own) => own.name === name) && (profile === 'alone' || group === 'database');
+    if (item === undefined || isReplaced) return false;
+    return item.state === 'selected' || (groups.includes(group) && isLeftOutFor(item, 'not-default'));
+  };
+  return registry.filter(isCase);
 }

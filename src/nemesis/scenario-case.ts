@@ -1,4 +1,5 @@
 /** One scenario in one run: where it can run, its attempts so far, and the goals and results that follow from them. */
+import { adviceFor, describeReasons } from '../agenda/index.ts';
 import {
   defined,
   type FullScenario,
@@ -6,23 +7,33 @@ import {
   formatDuration,
   type Goal,
   goal,
+  type LeftOutItem,
   type Ms,
   type ScenarioGoal,
   type ScenarioPlace,
   type ScenarioResult,
   type ScenarioState,
+  type ScenarioTurn,
   testOfScenarios,
+  turnsIn,
 } from '../core/index.ts';
 import { adviceForTotalOutage, type Registration, silentConnections } from '../scenarios/index.ts';
 import type { Replicas } from './replicas.ts';
 import type { RunView } from './run-view.ts';
 import type { CallResult, ScenarioChecks } from './scenario-call.ts';
-import { hasTurn, isLeftToAll, leftToAll, type Obstacle, SILENT_OPTIONS } from './selection.ts';
 
 const PLACES_MAX = 100;
 /** Evidence names at most this many faults one by one. */
 const FAULTS_NAMED_MAX = 4;
 const ADVICE_WITHOUT_STATUS = 'If the nodes elect a leader, let `readStatus` return `leads` and the `epoch`';
+
+/** What keeps a scenario from running. */
+export interface Obstacle {
+  readonly lack: string;
+  readonly advice: string;
+  /** Nothing is missing, but the agenda leaves it out. */
+  readonly isLeftOut?: true;
+}
 
 export interface Attempt {
   /** The names of the places that share it. */
@@ -66,6 +77,7 @@ export class ScenarioCase {
   readonly checks: ScenarioChecks;
   readonly attempts: Attempt[] = [];
   readonly #options: CaseOptions;
+  readonly #leftOut: LeftOutItem | undefined;
   /** The places at its last turn. */
   #places: readonly ScenarioPlace[] | undefined;
 
@@ -75,6 +87,8 @@ export class ScenarioCase {
     this.view = options.view;
     this.checks = options.checks;
     this.#options = options;
+    const item = options.view.agenda.items.find(({ scenario }) => scenario === options.registration?.scenario.name);
+    this.#leftOut = item?.state === 'left-out' ? item : undefined;
   }
 
   /** The places at which it can run now. */
@@ -88,12 +102,14 @@ export class ScenarioCase {
   obstacleAt(place: ScenarioPlace): Obstacle | undefined {
     const { view } = this;
     const unmet = this.#missingFaults() ?? this.#unmetNeed(nameOfPlace(place));
-    if (!isLeftToAll(view.plan, this.registration)) return unmet ?? this.#declaredObstacle(place, view);
+    if (this.#leftOut === undefined) return unmet ?? this.#declaredObstacle(place, view);
     // `all` would add faults, but nothing that the module does not declare.
     const isOfSystem = (fault: string): boolean => view.systemFaults.some(({ name }) => name === fault);
     const allows = (fault: string): boolean =>
       view.allows(fault) || (isOfSystem(fault) && this.#options.run.whyImpossible?.(fault) === undefined);
-    return unmet ?? this.#declaredObstacle(place, { ...view, allows }) ?? leftToAll(view.plan);
+    const { reasons } = this.#leftOut;
+    const leftOut = { lack: describeReasons(reasons), advice: adviceFor(reasons, view.agenda, view.plan), isLeftOut: true } as const;
+    return unmet ?? this.#declaredObstacle(place, { ...view, allows }) ?? leftOut;
   }
 
   #declaredObstacle(place: ScenarioPlace, view: FullScenarioView): Obstacle | undefined {
@@ -164,7 +180,8 @@ export class ScenarioCase {
         }
         names.add(name);
       }
-      return places.filter((place) => hasTurn(this.#options.run.plan, scenario.name, nameOfPlace(place)));
+      const turns = turnsIn(view.plan)?.filter(({ name }) => name === scenario.name);
+      return places.filter((place) => turns?.some((turn) => isAt(turn, place)) ?? true);
     });
   }
 
@@ -177,7 +194,8 @@ export class ScenarioCase {
     if (ofWorld !== undefined) return { lack, advice: ofWorld };
     if (first === 'kill-all') return { lack, advice: adviceForTotalOutage(this.view) };
     if (!this.view.tolerates(first)) return { lack, advice: `If the system survives it, let \`tolerates\` allow \`${first}\`` };
-    if (this.registration?.scenario === silentConnections) return { lack, advice: `For silent connections, use ${SILENT_OPTIONS}` };
+    if (this.registration?.scenario === silentConnections)
+      return { lack, advice: adviceFor(['on-request'], this.view.agenda, this.view.plan) };
     return { lack, advice: `Add ${first} to the faults` };
   }
 
@@ -220,7 +238,7 @@ export class ScenarioCase {
     }
     const { evidence, kind, attemptsMax = 0, required = false, ...text } = declared;
     const id = `${this.scenario.name}/${name}`;
-    const advice = (obstacle?.isLeftToAll === true ? obstacle : this.#missingFaults())?.advice ?? text.advice;
+    const advice = (obstacle?.isLeftOut === true ? obstacle : this.#missingFaults())?.advice ?? text.advice;
     const own = goal(
       { id, ...text, required, ...(this.registration?.group !== 'coverage' && { advice }), ...this.#nameIfOfModule() },
       evidence,
@@ -277,7 +295,7 @@ export class ScenarioCase {
       const advice = obstacle?.advice ?? declared?.advice ?? this.#adviceAfter(last);
       return { ...common, state: 'not-triggered', detail: declared?.lack ?? this.#lackIn(last) ?? '', advice };
     }
-    const state = obstacle?.isLeftToAll === true ? 'not-selected' : 'unavailable';
+    const state = obstacle?.isLeftOut === true ? 'not-selected' : 'unavailable';
     if (obstacle !== undefined) return { ...common, state, detail: obstacle.lack, advice: obstacle.advice };
     const { lack, advice } = this.#whyNoTurn(declared);
     return { ...common, state: 'no-time', detail: declared?.lack ?? lack, advice };
@@ -327,6 +345,10 @@ export class ScenarioCase {
 
 function withoutRemedy({ hasRemedy: _, ...declared }: ScenarioGoal, advice: string): ScenarioGoal {
   return { ...declared, advice };
+}
+
+export function isAt(turn: ScenarioTurn, place: ScenarioPlace): boolean {
+  return turn.place === undefined || turn.place === nameOfPlace(place);
 }
 
 export function nameOfPlace(place: ScenarioPlace): string {

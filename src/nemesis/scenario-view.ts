@@ -1,5 +1,6 @@
 /** Builds the public view of a run, which is all that a scenario sees. */
 import {
+  type Agenda,
   brokenLinksOf,
   type ChosenFault,
   commonNameOf,
@@ -37,7 +38,7 @@ import { allowedFaults, allowedNames, declaredGoals, drawAt, hasFixedNodes, role
 import { dials, type RunView, serviceLabel } from './run-view.ts';
 import { isTask } from './schedules/maintenance.ts';
 
-export function createScenarioView(run: RunView): FullScenarioView {
+export function createScenarioView(run: RunView, agenda: Agenda): FullScenarioView {
   const { plan, system, activity } = run;
   const { seed, aims } = plan;
   const allowed = allowedNames(run);
@@ -46,6 +47,7 @@ export function createScenarioView(run: RunView): FullScenarioView {
   return {
     seed,
     plan,
+    agenda,
     activity,
     get services() {
       return run.services().map(viewOf);
@@ -61,8 +63,8 @@ export function createScenarioView(run: RunView): FullScenarioView {
     chosenFaults: chosenFaults(run),
     usualDurationMs: aims?.durationMs ?? 0,
     outagesMs: aims?.outagesMs ?? outagesWithin(0, false),
-    isAlone: aims?.only !== undefined,
-    hasFailovers: aims?.hasFailovers === true,
+    isAlone: agenda.profile === 'alone',
+    hasFailovers: agenda.groups.includes('failover'),
     pursuesGoals: pursuesGoals(plan),
     allowsFullSpeed: aims?.allowsFullSpeed === true,
     systemFaults: systemFaults(run),

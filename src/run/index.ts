@@ -34,9 +34,8 @@ export {
   type SystemRef,
   systemOf,
 } from './plan/expand.ts';
+export { withOnlyScenario, withOnlyTurns } from './plan/one-scenario.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';
-export { scenarioNamesOf, scenariosOfAll } from './plan/scenario-names.ts';
-export { withOnlyScenario, withOnlyTurns } from './plan/scenarios.ts';
 export {
   builtInSystems,
   checkerNames,

@@ -1,14 +1,13 @@
 /**
  * Faultline's own scenarios, and their only registry. They use nothing but `faultline/system`, so a
- * module can copy any of them. `src/nemesis/profiles` decides when each one runs.
+ * module can copy any of them. `src/agenda` decides which of them a run has, and `src/nemesis/profiles` when each one runs.
  */
-import type { FullScenario, FullScenarioView } from '../system/index.ts';
 import { eachRoundTrip } from './application/each-round-trip.ts';
 import { gracefulStop, startWithoutDependency } from './application/life-cycle.ts';
 import { dependencyDown, dependencyStall } from './application/outages.ts';
 import { splitReplies, truncatedReplies } from './application/partial-replies.ts';
 import { repeatedKills } from './application/repeated-kills.ts';
-import { ALL_STALLS_MS, repeatedStalls } from './application/repeated-stalls.ts';
+import { ALL_STALLS_MS, repeatedStalls, timeForStalls } from './application/repeated-stalls.ts';
 import { resetStorm } from './application/reset-storm.ts';
 import { rollingPause } from './application/rolling-pause.ts';
 import { silentConnections } from './application/silent-connections.ts';
@@ -25,36 +24,15 @@ import { majorityServes } from './coverage/majority-serves.ts';
 import { recovery } from './coverage/recovery.ts';
 import { totalOutage } from './coverage/total-outage.ts';
 import { candidateRestarts } from './database/candidate-restarts.ts';
-import { interruptedCompaction, laggingVoter, unsyncedAck } from './database/crashes.ts';
-import { fullSpeed, testsStore } from './database/full-speed.ts';
+import { faultsOfCompactions, faultsOfUnsyncedAck, interruptedCompaction, laggingVoter, unsyncedAck } from './database/crashes.ts';
+import { fullSpeed } from './database/full-speed.ts';
 import * as members from './database/members.ts';
 import * as snapshots from './database/snapshots.ts';
-import { systemFaults } from './database/system-faults.ts';
+import { faultsOfSystem, systemFaults } from './database/system-faults.ts';
+import type { Registration } from './registration.ts';
 
-/** The first three need `nemesis.scenarios` or a default run, and `database` also the default faults. Every run with generated faults has those for coverage. */
-export type ScenarioGroup = 'failover' | 'database' | 'application' | 'coverage';
-
-export interface Registration {
-  readonly scenario: FullScenario<string | { readonly name: string }>;
-  readonly group: ScenarioGroup;
-  /** `all` has it only for a system with `services`, only for several nodes without them, or only for nodes that fail over. */
-  readonly suits?: 'services' | 'nodes' | 'replicas';
-  /** Whether a default run has this scenario for databases. Default: it only names it. */
-  isDefaultOf?(plan: FullScenarioView['plan']): boolean;
-  /** It ends a run, because a later election would repair a follower that it leaves behind. */
-  readonly isClosing?: true;
-  /** A run of this scenario alone has it once at each place, because a second time would show nothing more. */
-  readonly isOnce?: true;
-  /** The time limit of a run of this scenario alone, if it needs more repeats than others. */
-  readonly aloneMs?: number;
-  /** Many correct systems fail it, so `all` does not add its fault to the defaults. */
-  readonly isOnRequest?: true;
-}
-
-/** Whether it waits for elections, and so needs a cluster that fails over, and the time for that. */
-export function causesFailovers({ group, suits }: Partial<Registration> = {}): boolean {
-  return group === 'failover' || suits === 'replicas';
-}
+const notByDefault = (): boolean => false;
+const slowDisks = (): string[] => ['slow-disk'];
 
 /**
  * A line here lists a scenario, makes it selectable, gives it a turn in default runs, and a result in the verdict.
@@ -75,19 +53,20 @@ export const registry: readonly Registration[] = [
   { scenario: logs.figureEight, group: 'failover' },
   { scenario: logs.thirdLeader, group: 'failover', isClosing: true },
   { scenario: logs.slowCatchUp, group: 'failover', isClosing: true },
-  { scenario: members.memberReturns, group: 'database', suits: 'replicas', isDefaultOf: () => true },
-  { scenario: members.changeInPartition, group: 'database', suits: 'replicas' },
-  { scenario: snapshots.snapshotCatchUp, group: 'database', suits: 'replicas', isDefaultOf: () => true },
-  { scenario: candidateRestarts, group: 'database', suits: 'replicas' },
-  { scenario: snapshots.snapshotRestart, group: 'database', suits: 'replicas' },
-  { scenario: laggingVoter, group: 'database', suits: 'replicas' },
-  { scenario: interruptedCompaction, group: 'database' },
-  { scenario: snapshots.interruptedTransfer, group: 'database', suits: 'replicas' },
-  { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas' },
+  { scenario: members.memberReturns, group: 'database', suits: 'replicas' },
+  { scenario: members.changeInPartition, group: 'database', suits: 'replicas', isDefault: notByDefault },
+  { scenario: snapshots.snapshotCatchUp, group: 'database', suits: 'replicas' },
+  { scenario: candidateRestarts, group: 'database', suits: 'replicas', isDefault: notByDefault },
+  { scenario: snapshots.snapshotRestart, group: 'database', suits: 'replicas', isDefault: notByDefault, wants: slowDisks },
+  { scenario: laggingVoter, group: 'database', suits: 'replicas', isDefault: notByDefault, wants: slowDisks },
+  { scenario: interruptedCompaction, group: 'database', isDefault: notByDefault, wants: faultsOfCompactions },
+  { scenario: snapshots.interruptedTransfer, group: 'database', suits: 'replicas', isDefault: notByDefault },
+  { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas', isDefault: notByDefault },
   // The failovers have a power cut of their own.
-  { scenario: unsyncedAck, group: 'database', isDefaultOf: ({ aims }) => aims?.hasFailovers !== true },
-  { scenario: systemFaults, group: 'database' },
-  { scenario: fullSpeed, group: 'database', isDefaultOf: testsStore },
+  { scenario: unsyncedAck, group: 'database', isDefault: ({ hasFailovers }) => !hasFailovers, wants: faultsOfUnsyncedAck },
+  { scenario: systemFaults, group: 'database', suits: 'own-faults', isDefault: notByDefault, wants: faultsOfSystem },
+  // An overload would fail checks that rest on time.
+  { scenario: fullSpeed, group: 'database', isDefault: ({ testsStore }) => testsStore },
   { scenario: resetStorm, group: 'coverage', suits: 'services' },
   { scenario: sleepingWorker, group: 'coverage', suits: 'services' },
   { scenario: repeatedKills, group: 'coverage', suits: 'services' },
@@ -101,7 +80,14 @@ export const registry: readonly Registration[] = [
   { scenario: splitReplies, group: 'application' },
   { scenario: truncatedReplies, group: 'application' },
   { scenario: dependencyStall, group: 'application' },
-  { scenario: repeatedStalls, group: 'application', aloneMs: ALL_STALLS_MS },
+  {
+    scenario: repeatedStalls,
+    group: 'application',
+    since: 1,
+    needsDefaultFaults: () => true,
+    extraMs: timeForStalls,
+    aloneMs: ALL_STALLS_MS,
+  },
   { scenario: gracefulStop, group: 'application' },
   { scenario: dependencyDown, group: 'application' },
   { scenario: startWithoutDependency, group: 'application' },
@@ -115,20 +101,26 @@ export const registry: readonly Registration[] = [
 export { dependenciesIn, type Outage } from './application/outages.ts';
 export { hasSleptThroughTruncations, SPLIT_MS, TRUNCATION_MS } from './application/partial-replies.ts';
 export { isWorthRepeating } from './application/repeated-kills.ts';
-export { ALL_STALLS_MS, type ShortStall, STALL_MAX_MS, showsGivingUp } from './application/repeated-stalls.ts';
+export { type ShortStall, STALL_MAX_MS, showsGivingUp } from './application/repeated-stalls.ts';
 export { linksToReset, nextReset } from './application/reset-storm.ts';
 export { longestSleepMs } from './application/sleeping-worker.ts';
 export { adviceForTotalOutage } from './coverage/total-outage.ts';
-export { snapshotRestart } from './database/snapshots.ts';
 export { durationAt, hasNoLinks, linksOf, repetitionOf, resetOf, specOf, takeAway } from './faults.ts';
+export {
+  type Conditions,
+  causesFailovers,
+  type FaultShape,
+  groups,
+  type Registration,
+  type RunShape,
+  type SystemShape,
+} from './registration.ts';
 export {
   dependencyDown,
   dependencyStall,
   eachNode,
   fullSpeed,
   gracefulStop,
-  interruptedCompaction,
-  laggingVoter,
   majorityServes,
   repeatedKills,
   repeatedStalls,
@@ -138,7 +130,5 @@ export {
   sleepingWorker,
   splitReplies,
   startWithoutDependency,
-  systemFaults,
   truncatedReplies,
-  unsyncedAck,
 };

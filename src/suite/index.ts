@@ -28,7 +28,7 @@ export {
   type YamlDialect,
 } from './problems.ts';
 export { findSuite, isShippedSuite, listShippedSuites, shippedSuite } from './shipped-suites.ts';
-export type { FindingNames, KnownModule, KnownNames, OpenKey, Suite, SuiteEntry, SuitePlans } from './suite.ts';
+export type { FindingNames, KnownModule, KnownNames, OpenKey, Suite, SuiteEntry, SuiteNemesis, SuitePlans } from './suite.ts';
 export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';
 export {

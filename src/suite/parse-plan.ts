@@ -17,6 +17,7 @@ import {
   type JsonObject,
   type LinkEnd,
   type LoadPlan,
+  leftOutReasons,
   limitKeys,
   loadKeys,
   messageOf,
@@ -26,9 +27,11 @@ import {
   phaseKeys,
   planFormat,
   planNamePattern,
+  profileNames,
   type ScriptedOperation,
   type SimulationPlan,
   type StepTiming,
+  scenarioGroupNames,
   type Target,
   unansweredDequeues,
   worldNames,
@@ -206,6 +209,25 @@ const fields: FieldSchemas = {
 };
 const step = stepUnion('plan', fields, timing.shape) as z.ZodType<FaultStep>;
 
+const agenda = z.strictObject({
+  profile: z.enum(profileNames),
+  groups: z.array(z.enum(scenarioGroupNames)),
+  checksRecovery: z.boolean(),
+  hasDefaultFaults: z.boolean(),
+  items: z.array(
+    z.discriminatedUnion('state', [
+      z.strictObject({
+        scenario: name,
+        state: z.literal('selected'),
+        faults: z.exactOptional(z.array(name)),
+        lacks: z.exactOptional(z.array(z.strictObject({ fault: name, why: z.string() }))),
+        extraMs: z.exactOptional(ms),
+      }),
+      z.strictObject({ scenario: name, state: z.literal('left-out'), reasons: z.array(z.enum(leftOutReasons)).min(1) }),
+    ]),
+  ),
+});
+
 const plan = z.strictObject({
   format: z.literal(planFormat),
   build: z.string(),
@@ -302,6 +324,7 @@ const plan = z.strictObject({
       turns: z.exactOptional(z.array(z.strictObject({ name, place: z.exactOptional(z.string()) })).min(1)),
       overtimeMs: ms,
       added: z.array(name),
+      agenda: z.exactOptional(agenda),
     }),
   ),
   hasControls: z.exactOptional(z.literal(true)),

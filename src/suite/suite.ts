@@ -101,6 +101,8 @@ export type SuiteNemesis =
       readonly hasScenarios?: true;
       /** One run of a search has all scenarios in turn. */
       readonly hasAllScenarios?: true;
+      /** `--nemesis` has replaced the faults and scenarios of the suite. */
+      readonly isFromOption?: true;
       /** The entry runs this scenario alone. */
       readonly only?: ScenarioSelection;
     }

@@ -9,6 +9,7 @@ import {
   drawOrder,
   faultKindOf,
   fixedNodesOf,
+  hasAllScenarios,
   isForScenarios,
   maxNodesOf,
   type Plan,
@@ -67,7 +68,9 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
 function variedScenarios(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): Plan | undefined {
   const plan = variedPlan(entry, seed, kept, systems, world);
   const { aims } = plan;
-  return aims?.hasFailovers === true || aims?.databaseScenarios === 'all' ? { ...plan, aims: { ...aims, overtimeMs: 0 } } : undefined;
+  if (aims?.agenda === undefined) return undefined;
+  const hasMany = aims.agenda.groups.includes('failover') || hasAllScenarios(aims.agenda);
+  return hasMany ? { ...plan, aims: { ...aims, overtimeMs: 0 } } : undefined;
 }
 
 /** The plan of the entry. In simulation, its network, disks and clocks are drawn. */

@@ -1,5 +1,7 @@
 /** Shrinks a run on real processes. Each trial is an ordinary run in the results folder, which is removed when it is no longer needed. */
+
 import { relative, resolve } from 'node:path';
+import { hasGroup } from '../../agenda/index.ts';
 import {
   defined,
   FaultlineError,
@@ -131,7 +133,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
 
 /** The suspects alone, and then the last scenarios of a cluster together. */
 function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem): Plan[] {
-  const earlier = plan.aims?.hasFailovers === true ? turnsUntil(evidence) : [];
+  const earlier = hasGroup(plan, 'failover') ? turnsUntil(evidence) : [];
   const alone = rankSuspects(evidence).slice(0, SUSPECTS_MAX);
   const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
   // A user who ran one scenario for longer may have needed that time.

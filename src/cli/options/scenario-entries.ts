@@ -2,17 +2,19 @@
  * `--scenario` and a list in `nemesis.scenarios`. Each scenario becomes an entry, so that it is
  * selected, sharded, repeated and reported like any other.
  */
+import { scenarioNamesOf, scenariosOfAll } from '../../agenda/index.ts';
 import type { ExploreStrategy } from '../../campaign/index.ts';
-import { badInput, type Ms, planNameLengthMax, planNamePattern, type ScenarioSelection, type Systems } from '../../core/index.ts';
 import {
-  type Expansion,
-  type Overrides,
-  resolvePlan,
-  scenarioNamesOf,
-  scenariosOfAll,
-  systemOf,
-  withOnlyScenario,
-} from '../../run/index.ts';
+  badInput,
+  editionOf,
+  type Ms,
+  planNameLengthMax,
+  planNamePattern,
+  type ResolvedSystem,
+  type ScenarioSelection,
+  type Systems,
+} from '../../core/index.ts';
+import { type Expansion, type Overrides, resolvePlan, systemOf, withOnlyScenario } from '../../run/index.ts';
 import { describeUnknownScenario, type OpenKey, type Suite, type SuiteEntry, type SuitePlans } from '../../suite/index.ts';
 import { takeName } from './entry-names.ts';
 import type { SubjectFlags } from './options.ts';
@@ -80,7 +82,7 @@ export function splitByScenario(entries: readonly SuiteEntry[], systems: Systems
     const entry = { sourceIndex: index, ...source };
     const { nemesis } = entry;
     if (scenarios === undefined || nemesis.kind !== 'random') return [entry];
-    return selectScenarios(scenarios, entry, systems).map((only) => ({
+    return selectScenarios(scenarios, entry, systemOf(systems, entry.system)).map((only) => ({
       ...withScenarioDefaults(entry),
       name: isBuiltIn && planNamePattern.test(only.name) ? takeName(only.name, taken) : takeName(entry.name, taken, `-${only.name}`),
       nemesis: { ...nemesis, hasScenarios: true, only },
@@ -88,13 +90,17 @@ export function splitByScenario(entries: readonly SuiteEntry[], systems: Systems
   });
 }
 
-function selectScenarios(names: readonly string[], entry: SuiteEntry, systems: Systems): ScenarioSelection[] {
-  const system = systemOf(systems, entry.system);
+function selectScenarios(
+  names: readonly string[],
+  entry: Pick<SuiteEntry, 'system' | 'edition'>,
+  system: ResolvedSystem,
+): ScenarioSelection[] {
   for (const name of names) {
     const problem = describeUnknownScenario(name, scenarioNamesOf(system));
     if (problem !== undefined) throw badInput('unknown-scenario', `scenarios of ${system.name}: ${problem}`);
   }
-  const selected = new Set(names.flatMap((name) => (name === 'all' ? scenariosOfAll(system, entry.system.nodes) : name)));
+  const all = scenariosOfAll(system, entry.system.nodes, editionOf(entry));
+  const selected = new Set(names.flatMap((name) => (name === 'all' ? all : name)));
   if (selected.size === 0) throw badInput('empty-selection', `nothing to run: no scenario applies to ${system.name}`);
   return [...selected].map((name) => ({ name, isRequired: names.includes(name) }));
 }
@@ -146,9 +152,9 @@ export function splitPlanByScenario({ plan, system }: Expansion, names: readonly
   if (aims === undefined)
     throw badInput('plan-is-whole', '--scenario: expected the plan of a run that had scenarios, got one with fixed faults');
   const taken = new Set<string>();
-  return [...new Set(names)].map((scenario) => {
-    const named = { ...plan, aims, name: takeName(name, taken, `-${scenario}`) };
-    const alone = withOnlyScenario(named, scenario, system);
+  return selectScenarios(names, plan, system).map((only) => {
+    const named = { ...plan, aims, name: takeName(name, taken, `-${only.name}`) };
+    const alone = withOnlyScenario(named, only, system);
     return resolvePlan({ ...alone, phases: { ...alone.phases, safetyMs: limitMs ?? alone.phases.safetyMs } }, systems);
   });
 }

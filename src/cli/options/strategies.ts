@@ -1,4 +1,5 @@
 /** Which strategy draws the plan of a simulated run if `--explore` names none. */
+import { hasGroup } from '../../agenda/index.ts';
 import { baselineFileOf, drawPlan, type ExploreStrategy, readBaseline, type SeedStrategies } from '../../campaign/index.ts';
 import { fixedNodesOf, hasDefault, orUndefined, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
 import { systemOf } from '../../run/index.ts';
@@ -31,7 +32,7 @@ export function simStrategiesOf(entry: SuiteEntry, flags: SubjectFlags, { system
   if (plain === undefined) return { usual: 'swarm' };
   // A system with services has no cluster to draw, so `deep` only gives some of its seeds more stalls.
   if (fixedNodesOf(plain.system) !== undefined) return { usual: 'random', ofScenarios: 'deep' };
-  const hasFailovers = plain.plan.aims?.hasFailovers === true;
+  const hasFailovers = hasGroup(plain.plan, 'failover');
   if (isBuiltIn) return { usual: 'swarm', ofScenarios: hasFailovers ? 'deep' : 'swarm' };
   return { usual: 'swarm', ofScenarios: hasFailovers ? 'deep' : 'random', plainSeed: firstSeed };
 }

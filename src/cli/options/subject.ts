@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { scenarioNamesOf } from '../../agenda/index.ts';
 import type { Fixed } from '../../campaign/index.ts';
 import {
   type Attachment,
@@ -42,7 +43,6 @@ import {
   openSystems,
   overrideEntry,
   type SystemRef,
-  scenarioNamesOf,
   systemOf,
   workloadsFor,
 } from '../../run/index.ts';

@@ -1,4 +1,5 @@
 import { relative } from 'node:path';
+import { hasGroup } from '../../agenda/index.ts';
 import type { CampaignObserver, ExploreStrategy, LeftBehind } from '../../campaign/index.ts';
 import type { LocalCluster } from '../../cluster/local/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
@@ -196,9 +197,10 @@ export function reportLeftOut(left: readonly LeftBehind[], reasons: readonly str
 }
 
 /** The stops and cuts of the majority phase are reported like faults, so they are counted here too. */
-function faultCounts({ faults, aims, core, phases }: Plan): string {
+function faultCounts(plan: Plan): string {
+  const { faults, aims, core, phases } = plan;
   if (aims?.only !== undefined) return `scenario ${aims.only.name}`;
-  if (aims?.hasFailovers === true) return 'failover scenarios';
+  if (hasGroup(plan, 'failover')) return 'failover scenarios';
   if (aims !== undefined && faults.length === 0) return 'faults aimed at its goals';
   const ofMajorityPhase = core === undefined || phases.coreMs === 0 ? 0 : core.stops.length + core.cuts.length;
   return plural(faults.length + ofMajorityPhase, 'fault');

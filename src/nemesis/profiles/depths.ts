@@ -26,7 +26,6 @@ import {
   truncatedReplies,
 } from '../../scenarios/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
-import { hasGroup } from '../selection.ts';
 import { failoverCases } from './failovers.ts';
 
 /** No deeper outage begins after this many times the time limit. */
@@ -97,7 +96,7 @@ export function* deeperOutages(runner: ScenarioRunner): Script {
 export function* furtherScenario(runner: ScenarioRunner): Script {
   const { view } = runner;
   const leftMs = runner.endMs - view.nowMs();
-  if (!hasGroup(view.plan, 'application') || leftMs <= 0 || runner.run.hasViolation()) return;
+  if (!view.agenda.groups.includes('application') || leftMs <= 0 || runner.run.hasViolation()) return;
   const fitting = (scenario: FullScenario<Outage>): Script<unknown>[] =>
     runner.placesOf(scenario).flatMap((outage) => (outage.boundMs <= leftMs / 2 ? [runner.play(scenario, outage)] : []));
   const scripts = [
@@ -123,7 +122,8 @@ export function longerOutageGoals(runner: ScenarioRunner): Goal[] {
   if (hasOutages && next === undefined) return [];
   const ofNextDepth =
     next && `For outages of ${Math.floor(next.outageMs / 1000)} s, also while idle, use --time-limit ${next.timeLimitMs / 60_000}m`;
-  const ofDefault = 'For longer outages, use the default faults and time limit, or `nemesis.scenarios: true` in a suite';
+  const hasGroup = view.agenda.groups.includes('application');
+  const ofOptions = hasGroup ? 'For longer outages, add kill and partition to the faults' : 'For longer outages, use --scenario all';
   const text = {
     id: 'longer-outages',
     what: 'a dependency stays away for longer',
@@ -131,9 +131,9 @@ export function longerOutageGoals(runner: ScenarioRunner): Goal[] {
     lack: 'the options allow no longer outage',
     required: false,
     // The goal of the whole group has the remedy if the run lacks it.
-    ...(hasGroup(view.plan, 'application') && { hasRemedy: true as const }),
+    ...(hasGroup && { hasRemedy: true as const }),
     isShared: true,
-    advice: (hasOutages && ofNextDepth) || ofDefault,
+    advice: (hasOutages && ofNextDepth) || ofOptions,
   } as const;
   return [goal(text, false)];
 }

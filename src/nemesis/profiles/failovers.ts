@@ -1,5 +1,5 @@
 /** The order of the failover scenarios at one service. */
-import { checkRecovery, formatSeconds, type Ms, restartsNodes, type Script, type ServiceView } from '../../core/index.ts';
+import { checkRecovery, formatSeconds, hasAllScenarios, type Ms, restartsNodes, type Script, type ServiceView } from '../../core/index.ts';
 import type { Replicas } from '../replicas.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import type { ScenarioCase } from '../scenario-case.ts';
@@ -25,7 +25,7 @@ export function* failoverRounds(runner: ScenarioRunner, service: ServiceView): S
   if (!(yield* runner.awaitStart(() => view.activity.acknowledgedAtMs.size > 0))) return;
   if (!(yield* runner.settle(cluster))) return noteEnd(runner);
   // A search begins with a default run, so here those scenarios come first that such a run lacks.
-  const hasAll = view.plan.aims?.databaseScenarios === 'all';
+  const hasAll = hasAllScenarios(view.agenda);
   if (hasAll && !(yield* databaseRound(runner))) return noteEnd(runner);
   for (let roundCount = 0; hasTime(); roundCount += 1) {
     for (const each of roundCount === 0 ? firstRound(round, cluster, runner) : laterRound(round, cluster)) {

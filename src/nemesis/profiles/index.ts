@@ -40,11 +40,9 @@ function* wholeRun(runner: ScenarioRunner, overtime: Overtime): Script {
 
 /** Undefined if the faults within the time limit are steps of the plan. */
 function profileOf(runner: ScenarioRunner): Script | undefined {
-  const { plan, hasFailovers, services } = runner.view;
-  const intervalMs = plan.aims?.intervalMs;
-  if (plan.system.services !== undefined) {
-    return intervalMs === undefined ? withSchedule(serviceRounds, runner) : withSchedule(pacedFaults, { runner, intervalMs });
-  }
+  const { plan, agenda, services } = runner.view;
   const [cluster] = services;
-  return hasFailovers && cluster !== undefined ? failoverRounds(runner, cluster) : undefined;
+  if (agenda.profile === 'services') return withSchedule(serviceRounds, runner);
+  if (agenda.profile === 'paced') return withSchedule(pacedFaults, { runner, intervalMs: plan.aims?.intervalMs ?? 0 });
+  return agenda.profile === 'failovers' && cluster !== undefined ? failoverRounds(runner, cluster) : undefined;
 }

@@ -5,8 +5,7 @@
 import { checkRecovery, type Ms, restartsNodes, type ScenarioTurn, type Script, sleep, waitFor } from '../../core/index.ts';
 import { causesFailovers } from '../../scenarios/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
-import { nameOfPlace, type ScenarioCase } from '../scenario-case.ts';
-import { isAt } from '../selection.ts';
+import { isAt, type ScenarioCase } from '../scenario-case.ts';
 
 /** The load before the first fault. It shows the links and the leader, and writes something that can be lost. */
 const CALM_MS: Ms = 1000;
@@ -29,7 +28,7 @@ export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTur
     const faultCount = view.steps().length;
     const attemptCount = last.attempts.length;
     for (const { turn, own } of round) {
-      for (const place of own.openPlaces().filter((each) => isAt(turn, nameOfPlace(each)))) {
+      for (const place of own.openPlaces().filter((each) => isAt(turn, each))) {
         if (run.hasViolation() || (roundCount > 0 && !wantsRepeat(runner, last, roundCount))) return;
         const isFirst = cases.every(({ attempts }) => attempts.length === 0);
         if (!isFirst && own.scenario.uses.some(restartsNodes)) yield* checkRecovery();

@@ -5,7 +5,6 @@ import { onlyWhile, withSchedule } from '../combinators.ts';
 import { declaredStandings } from '../results.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import { nameOfPlace, type ScenarioCase, type Standing } from '../scenario-case.ts';
-import { hasGroup } from '../selection.ts';
 import { databaseRound } from './databases.ts';
 import { loadDuringFaults } from './load-during-faults.ts';
 
@@ -21,7 +20,7 @@ export class Overtime {
     const runner = this.#runner;
     const { view, run } = runner;
     yield* sleep(runner.endMs - view.nowMs());
-    if (hasGroup(run.plan, 'database') && !view.hasFailovers) yield* onlyWhile(() => this.#wantsFault(), this.#afterDrawnFaults());
+    if (view.agenda.groups.includes('database') && !view.hasFailovers) yield* onlyWhile(() => this.#wantsFault(), this.#afterDrawnFaults());
     for (const each of runner.cases.filter(hasTurnHere)) {
       yield* this.postponedBy(onlyWhile(() => this.#wantsFault(), this.#onceAtEachPlace(each)));
     }

@@ -30,7 +30,6 @@ import {
 import { asScenario, underLoad } from '../combinators.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import { instantMs } from '../schedules/index.ts';
-import { hasGroup } from '../selection.ts';
 import { deeperOutages, furtherScenario, outagesOfFirstRound, partialReplies, playShared, stallOfFirstRound } from './depths.ts';
 import { failoversOfServices } from './failovers.ts';
 import { awaitLoad, type ServiceTurn, turnDurationMs, turnsOf } from './service-turns.ts';
@@ -104,7 +103,7 @@ function splitRoundParts(faults: readonly ChosenFault[]): Part[] {
 
 function* resetLinks({ lengthMs, isWholeRound }: Slot, runner: ScenarioRunner): Script {
   const { view } = runner;
-  const hasTruncations = isWholeRound && hasGroup(view.plan, 'application');
+  const hasTruncations = isWholeRound && view.agenda.groups.includes('application');
   const stormMs = hasTruncations ? lengthMs - TRUNCATIONS_CREDIT_MS : lengthMs;
   const untilMs = Math.min(runner.endMs, view.nowMs() + stormMs);
   for (const place of runner.placesOf(resetStorm)) yield* runner.play(resetStorm, { ...place, untilMs });

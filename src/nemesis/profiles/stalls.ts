@@ -1,8 +1,8 @@
 /**
  * The short stalls of the first round, which all come before its restarts. A usual partition or pause is one already if it lasts until
- * the callers give up, and that costs less than another fault. Further stalls get the rest of `aims.stallsMs`.
+ * the callers give up, and that costs less than another fault. Further stalls get the rest of the agenda's `extraMs`.
  */
-import type { FullScenarioView, LinkView, Ms, Script } from '../../core/index.ts';
+import { type FullScenarioView, type LinkView, type Ms, type Script, selectedItem } from '../../core/index.ts';
 import { linksOf, repeatedStalls, type ShortStall, STALL_MAX_MS, showsGivingUp } from '../../scenarios/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import type { ServiceTurn } from './service-turns.ts';
@@ -16,7 +16,7 @@ export class Stalls {
 
   constructor(runner: ScenarioRunner) {
     this.#runner = runner;
-    this.#leftMs = runner.view.plan.aims?.stallsMs ?? 0;
+    this.#leftMs = selectedItem(runner.view.agenda, repeatedStalls.name)?.extraMs ?? 0;
   }
 
   /** The fault of this turn as a stall of at least its usual length. Undefined if it cannot be one, or the time is spent. */

@@ -1,5 +1,7 @@
 /** Tries each fault that is possible here on a running cluster, one after the other and under load, with the proofs that a run uses. */
+
 import { setTimeout as delay } from 'node:timers/promises';
+import { FAILOVER_NODES_MIN } from '../../agenda/index.ts';
 import type { RealCluster } from '../../cluster/local/index.ts';
 import {
   describeExit,
@@ -20,7 +22,7 @@ import {
   servicePlanOf,
   stateUnder,
 } from '../../core/index.ts';
-import { createNemesis, FAILOVER_NODES_MIN, type Nemesis, unmetNeed } from '../../nemesis/index.ts';
+import { createNemesis, type Nemesis, unmetNeed } from '../../nemesis/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { FaultCheck } from '../checks/fault-check.ts';
 import type { ClientProgram } from '../client-program/client-program.ts';

@@ -1,3 +1,4 @@
+import { scenarioNamed } from '../../agenda/index.ts';
 import { attachedCapabilities } from '../../cluster/attached/index.ts';
 import { realCapabilities } from '../../cluster/local/index.ts';
 import {
@@ -38,6 +39,7 @@ import {
   type ServicePromises,
   type SystemPlan,
   type Systems,
+  selectedItem,
   servicesWithClients,
   targetsOf,
   turnsIn,
@@ -49,6 +51,7 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { checkSchedule, type FaultSupport, supportOf, type UnmetNeed, unmetByRandomFault, unmetNeed } from '../../nemesis/index.ts';
+import { repeatedStalls } from '../../scenarios/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
 import { changesAllKeys } from '../clients/own-keys.ts';
@@ -57,7 +60,6 @@ import { withDefaultMajorityPhase, withMajorityPhase } from './draw-majority.ts'
 import { planFaults } from './faults.ts';
 import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
-import { scenarioNamed } from './scenario-names.ts';
 import { fittedToScenarios } from './scenarios.ts';
 import { plannedServices, readyTimeoutsOf, requireSameServices } from './services.ts';
 import {
@@ -141,7 +143,7 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
   const usualCheckers = checkerNames([...workload.checkers, ...system.catalog.checkers]).filter((name) => !blind.includes(name));
   const checkers = entry.checkers ?? [...new Set(usualCheckers)];
   const checksQueues = checkers.some((name) => name === 'total-queue' || name === 'at-least-once-queue');
-  const stated: Plan = {
+  const withoutFaults: Omit<Plan, 'faults' | 'limits'> = {
     format: planFormat,
     build: buildId(),
     name: entry.name,
@@ -167,21 +169,14 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,
-    ...planFaults(pacedByTiming(entry, system, config, phases.safetyMs), {
-      seed,
-      system,
-      config,
-      services,
-      workload,
-      timeLimitMs: phases.safetyMs,
-      support: faultSupport(system, world, config),
-    }),
     hasGoals: true,
     ...defined({ known: entry.known, traces: entry.traces }),
     ...(workload.invariants !== undefined && { hasControls: true }),
     checkers,
-    limits: { ...defaultLimits, ...entry.limits },
   };
+  const support = faultSupport(system, world, config);
+  const faults = planFaults(pacedByTiming(entry, system, config, phases.safetyMs), { plan: withoutFaults, system, workload, support });
+  const stated = { ...withoutFaults, limits: { ...defaultLimits, ...entry.limits }, ...faults };
   const plan = withEarlyRestarts(fittedToScenarios(stated, entry, system, workload), entry);
   return withMajorityPhase(entry.phases.coreMs === undefined ? withDefaultMajorityPhase(plan, system) : plan, system);
 }
@@ -192,7 +187,9 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
  */
 function withEarlyRestarts(plan: Plan, entry: SuiteEntry): Plan {
   const { aims, known, workload } = plan;
-  const hasDefaultScenarios = aims?.stallsMs !== undefined || aims?.only !== undefined;
+  const agenda = aims?.agenda;
+  const hasDefaultScenarios =
+    agenda !== undefined && (agenda.profile === 'alone' || selectedItem(agenda, repeatedStalls.name) !== undefined);
   const isApplication = workload.invariants !== undefined;
   if (known === undefined || !isApplication || !hasDefaultScenarios || entry.phases.convergenceMs !== undefined) return plan;
   return { ...plan, phases: { ...plan.phases, restartsHangsEarly: true } };
@@ -444,7 +441,7 @@ function nemesisOf(entry: SuiteEntry, randomFaults: readonly string[] | undefine
   if (randomFaults.length === 0) return { kind: 'none' };
   const { nemesis } = entry;
   const pace = nemesis.kind === 'random' ? nemesis : { intervalMs: defaultIntervalMs, durationMs: defaultDurationMs };
-  return { kind: 'random', randomFaults, intervalMs: pace.intervalMs, durationMs: pace.durationMs };
+  return { kind: 'random', randomFaults, intervalMs: pace.intervalMs, durationMs: pace.durationMs, isFromOption: true };
 }
 
 function variantsOf(bugs: readonly string[], ref: SystemRef, nodes: readonly NodeId[], systems: Systems): Record<NodeId, string> {

@@ -1,7 +1,9 @@
 /** The commands with which every output ends a violation: its scenario alone, and `shrink`. A pass has one for silent connections. */
+
 import { join, relative } from 'node:path';
+import { SILENT_OPTIONS } from '../../agenda/index.ts';
 import { defined, type Finding, type Goal, type NextSteps, type Plan, type RunSummary, worldNamed } from '../../core/index.ts';
-import { SILENT_GOAL_ID, SILENT_OPTIONS } from '../../nemesis/index.ts';
+import { SILENT_GOAL_ID } from '../../nemesis/index.ts';
 import { quote } from '../../report/index.ts';
 import { causesFailovers, registry } from '../../scenarios/index.ts';
 import { runFiles } from '../../store/index.ts';

@@ -9,6 +9,8 @@ import { beginStall, dependenciesIn, hasGivenUpSince } from './outages.ts';
 export const STALL_MAX_MS = 3000;
 /** The time for a dozen stalls that outlast the common timeouts, which empty a pool of ten. */
 export const ALL_STALLS_MS = 36_000;
+/** A default run adds this share of its time limit for them, which makes it a seventh longer. */
+const STALLS_SHARE = 0.24;
 const STALL_COUNT = 12;
 const STALL_MIN_MS = 1000;
 /** The timeouts of most pools have expired after this time. A run that has the time lets every stall last this long. */
@@ -95,7 +97,14 @@ export function showsGivingUp({ from, gaveUpAtMs = 0 }: LinkView): boolean {
   return from.takesClients || gaveUpAtMs > 0;
 }
 
-function leastStallMs({ isAlone, plan }: FullScenarioView): number {
-  const allMs = isAlone ? ALL_STALLS_MS : (plan.aims?.stallsMs ?? 0);
+/** The time that a run adds to its limit for all its stalls. */
+export function timeForStalls(timeLimitMs: number, hasAllScenarios: boolean): number {
+  return hasAllScenarios ? ALL_STALLS_MS : Math.min(ALL_STALLS_MS, Math.round(STALLS_SHARE * timeLimitMs));
+}
+
+function leastStallMs({ isAlone, agenda }: FullScenarioView): number {
+  const item = agenda.items.find(({ scenario }) => scenario === repeatedStalls.name);
+  const extraMs = item?.state === 'selected' ? item.extraMs : undefined;
+  const allMs = isAlone ? ALL_STALLS_MS : (extraMs ?? 0);
   return Math.min(COMMON_TIMEOUT_MS + AFTER_GIVING_UP_MS, Math.max(STALL_MIN_MS, Math.round(allMs / STALL_COUNT)));
 }

@@ -1,6 +1,8 @@
 /** Scenarios that stop a node at a moment at which its files matter. */
+
 import type { FullScenario, FullScenarioContext, NodeId, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
 import { replicaNodes } from '../faults.ts';
+import type { FaultShape } from '../registration.ts';
 import { crashKindOf, type FaultPlace, placesOfFaults, slowSyncs, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
@@ -45,6 +47,10 @@ export const unsyncedAck: FullScenario<ServiceView> = {
     }
   },
 };
+
+export function faultsOfUnsyncedAck({ mayStopAll, canCutPower }: FaultShape): string[] {
+  return mayStopAll && canCutPower ? ['slow-disk', 'power-cut-all', 'pause-load'] : [];
+}
 
 export const laggingVoter: FullScenario<ServiceView> = {
   name: 'lagging-voter',
@@ -138,3 +144,8 @@ export const interruptedCompaction: FullScenario<FaultPlace> = {
       yield* context.giveUp(`each ${kind} was answered before its node stopped`, 'Let the fault answer only when its work is done');
   },
 };
+
+export function faultsOfCompactions({ ownFaults, mayStopAll }: FaultShape): string[] {
+  const compactions = ownFaults.filter(({ purpose }) => purpose === 'compaction').map(({ name }) => name);
+  return [...compactions, 'slow-disk', ...(mayStopAll ? ['power-cut-all'] : [])];
+}

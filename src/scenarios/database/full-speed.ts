@@ -1,4 +1,4 @@
-import type { FullScenario, FullScenarioView, ServiceView } from '../../system/index.ts';
+import type { FullScenario, ServiceView } from '../../system/index.ts';
 
 /** The bounds keep the history small enough for its checkers. Races of transactions need several of them on the same keys, and are rarer. */
 const BOUNDS = {
@@ -16,8 +16,3 @@ export const fullSpeed: FullScenario<ServiceView> = {
     if ((yield* context.atFullSpeed(ms, operationsMax)) === 0) yield* context.giveUp('no operation succeeded');
   },
 };
-
-/** The checks of other systems may rest on time, like those of a failure detector, and an overload would fail them. */
-export function testsStore({ aims, checkers, workload }: FullScenarioView['plan']): boolean {
-  return aims?.faultsWithPurpose !== undefined || checkers.includes('linearizability') || workload.consistency !== undefined;
-}

@@ -1,6 +1,7 @@
 import type { FullScenario, SystemFaultView } from '../../system/index.ts';
 import { labelWithLoad } from '../evidence.ts';
 import { INSTANT_MS } from '../faults.ts';
+import type { FaultShape } from '../registration.ts';
 import { unlessAllowed } from './purposes.ts';
 
 export const systemFaults: FullScenario<SystemFaultView> = {
@@ -31,3 +32,8 @@ export const systemFaults: FullScenario<SystemFaultView> = {
     };
   },
 };
+
+/** Only the nodes that a seed has drawn may lie. */
+export function faultsOfSystem({ ownFaults }: FaultShape): string[] {
+  return ownFaults.filter(({ isLie }) => !isLie).map(({ name }) => name);
+}
