@@ -4,6 +4,7 @@
  */
 
 export type * from './about.ts';
+export * from './agenda.ts';
 export * from './attachment.ts';
 export * from './bug-table.ts';
 export * from './call-stories.ts';
@@ -14,6 +15,7 @@ export * from './consistency.ts';
 export * from './container.ts';
 export * from './crash-search.ts';
 export * from './deadline.ts';
+export * from './editions.ts';
 export * from './edn.ts';
 export * from './elections.ts';
 export * from './error.ts';

@@ -1,6 +1,7 @@
 /** Which strategy draws the plan of a simulated run if `--explore` names none. */
+import { hasGroup } from '../../agenda/index.ts';
 import { baselineFileOf, drawPlan, type ExploreStrategy, readBaseline, type SeedStrategies } from '../../campaign/index.ts';
-import { fixedNodesOf, orUndefined, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
+import { fixedNodesOf, hasDefault, orUndefined, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
 import { systemOf } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { SubjectFlags } from './options.ts';
@@ -8,7 +9,7 @@ import { onlyScenarioOf } from './scenario-entries.ts';
 
 /** The strategy of `run`. A directed plan and an entry with scenarios run as they do on real processes. */
 export function strategyOf(entry: SuiteEntry, { explore, plan }: SubjectFlags): ExploreStrategy {
-  const runsScenarios = hasScenarios(entry) && entry.hasOldBaseline !== true;
+  const runsScenarios = hasScenarios(entry) && hasDefault(entry, 'scenarios-in-simulation');
   return explore ?? (plan !== undefined || runsScenarios ? 'random' : 'swarm');
 }
 
@@ -31,7 +32,7 @@ export function simStrategiesOf(entry: SuiteEntry, flags: SubjectFlags, { system
   if (plain === undefined) return { usual: 'swarm' };
   // A system with services has no cluster to draw, so `deep` only gives some of its seeds more stalls.
   if (fixedNodesOf(plain.system) !== undefined) return { usual: 'random', ofScenarios: 'deep' };
-  const hasFailovers = plain.plan.aims?.hasFailovers === true;
+  const hasFailovers = hasGroup(plain.plan, 'failover');
   if (isBuiltIn) return { usual: 'swarm', ofScenarios: hasFailovers ? 'deep' : 'swarm' };
   return { usual: 'swarm', ofScenarios: hasFailovers ? 'deep' : 'random', plainSeed: firstSeed };
 }
@@ -40,7 +41,7 @@ export function hasScenarios({ nemesis }: SuiteEntry): boolean {
   return nemesis.kind === 'random' && nemesis.hasScenarios === true;
 }
 
-/** Sets `hasOldBaseline`, and says where that costs the scenarios. A file that cannot be read is left to the gate. */
+/** An entry whose baseline has no `planVersion` keeps the faults that were measured: it gets edition 0. A file that cannot be read is left to the gate. */
 export function markOldBaselines(
   entries: readonly SuiteEntry[],
   systems: Systems,
@@ -58,6 +59,6 @@ export function markOldBaselines(
       process.stderr.write(
         `faultline: ${entry.name}: its baseline was measured with --explore swarm, which has no failover scenarios, so these runs use that too. \`run --world simulated --update-baseline\` measures it with the scenarios\n`,
       );
-    return { ...entry, hasOldBaseline: true };
+    return { ...entry, edition: 0 };
   });
 }
