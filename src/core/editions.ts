@@ -18,7 +18,7 @@ const firstEditions = {
   'scenarios-in-simulation': 1,
   /** A `durable` system of an ordinary user gets FUSE disks in the world `local`, so that it can lose power. */
   'fuse-disks-in-local': 2,
-} as const satisfies Record<string, Edition>;
+} as const;
 
 interface WithEdition {
   readonly edition?: Edition | undefined;
