@@ -99,7 +99,7 @@ interface CommonOptions {
 export interface RunOptions extends CommonOptions {
   /**
    * `local`: real processes, the default. `namespaces`: real processes with an IP address each, the default of a system that declares its
-   * `ports`. `simulated`: virtual time, for systems that can be simulated.
+   * `ports`. `simulated`: virtual time, for systems that can be simulated. It overrides the suite's `world`.
    */
   readonly world?: WorldName;
   /** Tests the running cluster that this YAML file describes, instead of starting one. */

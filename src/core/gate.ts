@@ -1,6 +1,7 @@
 import type { Span } from './spans.ts';
 import type { FieldsOfKeys, gateKeys } from './suite-keys.ts';
 import type { Ms } from './time.ts';
+import type { WorldName } from './worlds.ts';
 
 /**
  * What a gate measures in one run, during the load phase only. Operations that overlap a time in which the harness itself was
@@ -241,6 +242,8 @@ export interface GatedEntry {
   /** The baseline's figures for this entry. */
   readonly baseline?: BaselineFigures;
   readonly place?: MatrixPlace;
+  /** Absent: that of the campaign. */
+  readonly world?: WorldName;
 }
 
 /** The place of this entry among those that a suite's `matrix` creates from one. */

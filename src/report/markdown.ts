@@ -51,7 +51,7 @@ const signs: Readonly<Record<RunState, string>> = {
 const gateSigns: Readonly<Record<GateState, string>> = { met: '✅', failed: '❌', unmeasured: '❔', deferred: '⏳' };
 
 export function renderMarkdown(document: CampaignDocument): string {
-  const { summary, suite, reasons, rerun = [], page } = document;
+  const { summary, suite, reasons, rerun = [], page, hint } = document;
   const { gate, error, exitCode, shard, sometimes } = summary;
   const repeatOf = describeRepeats(summary.runs);
   const runs = [...summary.runs].sort((a, b) => runStates.indexOf(stateOfRun(a)) - runStates.indexOf(stateOfRun(b)));
@@ -74,6 +74,7 @@ export function renderMarkdown(document: CampaignDocument): string {
       : [codeBlock([...(error.at === undefined ? [] : [error.at]), error.message].join('\n'))]),
     ...overviewRows(summary).flatMap(overviewSection),
     ...remedyRows(summary).flatMap(overviewSection),
+    ...(hint === undefined ? [] : [`**hint**: ${escapeMarkdown(hint)}`]),
     ...(gate === undefined ? [] : ['### Gate', gateTable(gate)]),
     ...(sometimes === undefined ? [] : ['### Sometimes assertions', escapeMarkdown(describeSometimes(sometimes))]),
     ...(ofScenarios.length === 0 ? [] : ['### Scenarios', scenarioTable(ofScenarios, repeatOf)]),

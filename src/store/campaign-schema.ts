@@ -67,6 +67,7 @@ const entry = z.object({
     .catchall(number)
     .optional(),
   baseline: z.object({}).optional(),
+  world: text.optional(),
 });
 
 const record = z.object({

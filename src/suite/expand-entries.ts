@@ -13,7 +13,7 @@ export const ALL_SEEDS_MAX = 10_000_000;
 export const COMBINATIONS_MAX = 1000;
 
 /** The keys of an entry that may also stand beside `entries`, for the whole suite. */
-const keysOfWholeSuite: readonly string[] = ['edition', 'gate', 'known'];
+const keysOfWholeSuite: readonly string[] = ['edition', 'world', 'gate', 'known'];
 
 /** One entry after the defaults and its values of the matrix are applied. The place of each key in the file is kept. */
 export interface ExpandedEntry {
@@ -87,11 +87,13 @@ interface Merged extends ExpandedEntry {
 }
 
 export function merge(file: SuiteFile, entry: FileEntry, path: Path, name: string): Merged {
-  const { matrix = {}, name: _name, ...merged } = { ...defined({ edition: file.edition }), ...file.defaults, ...entry };
-  const pathOf = (key: keyof FileEntry): Path => [
-    ...(Object.hasOwn(entry, key) || file.defaults?.[key] === undefined ? path : ['defaults']),
-    key,
-  ];
+  const top = defined({ edition: file.edition, world: file.world });
+  const { matrix = {}, name: _name, ...merged } = { ...top, ...file.defaults, ...entry };
+  const pathOf = (key: keyof FileEntry): Path => {
+    if (Object.hasOwn(entry, key)) return [...path, key];
+    if (file.defaults?.[key] !== undefined) return ['defaults', key];
+    return Object.hasOwn(top, key) ? [key] : [...path, key];
+  };
   const gates: readonly (readonly [FileGate | undefined, Path])[] = [
     [entry.gate, [...path, 'gate']],
     [file.defaults?.gate, ['defaults', 'gate']],

@@ -10,7 +10,7 @@ export { reservedNames } from './check-steps.ts';
 export { isPlanFile, nestingProblem, readInputFile, readInputText } from './input-file.ts';
 export { problemsOf } from './issues.ts';
 export { readKnownFindings } from './known-findings.ts';
-export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, systemsOfSuite } from './load-suite.ts';
+export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, suiteWorldError, systemsOfSuite } from './load-suite.ts';
 export { parseFault, parsePlan, planFaultError } from './parse-plan.ts';
 export { findPlanFiles, namesPlans } from './plan-files.ts';
 export { localPlan, portablePlan, workingFolderMark } from './portable-plan.ts';

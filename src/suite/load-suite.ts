@@ -91,6 +91,13 @@ export function suiteFaultError(
   return combineProblems(placeProblems(problems, 'suite', document.placeOf));
 }
 
+/** The error for a `world` in which an entry of a suite that was loaded cannot run. `entry` is the zero-based index of the entry. */
+export function suiteWorldError(file: string, known: KnownNames, entry: number, message: string): FaultlineError | undefined {
+  const document = openSuite(readSuite(file), file);
+  const path = expandEntries(validate(document, file, known)).entries[entry]?.pathOf('world') ?? [];
+  return combineProblems(placeProblems([{ code: 'world-unavailable', path, message }], 'suite', document.placeOf));
+}
+
 function readSuite(file: string): string {
   try {
     return readInputFile(file, SUITE_MIB_MAX);

@@ -12,6 +12,7 @@ import {
   planNamePattern,
   type ScriptedOperation,
   type SimulationPlan,
+  startedWorldNames,
 } from '../core/index.ts';
 import { gateSchema } from './gate-schema.ts';
 import { optionalSuiteShape, suiteShape } from './number-keys.ts';
@@ -117,6 +118,13 @@ function buildSuiteSchema(systemFaults: readonly string[]) {
       z
         .literal(editions, { error: `expected ${editions.join(' or ')}` })
         .describe('The set of defaults. A newer one tests more; default 1, so that an existing suite keeps its runs'),
+    ),
+    world: z.exactOptional(
+      z
+        .literal(startedWorldNames)
+        .describe(
+          'Where `run` runs the nodes, unless `--world` or `--attach` is given; default local, or namespaces for a system that needs it',
+        ),
     ),
     ...(mapShape((schema) => z.exactOptional(schema)) as unknown as Optional<Knobs>),
     matrix: z.exactOptional(z.strictObject(matrix).describe('Lists of values for keys; each combination becomes one entry')),

@@ -23,6 +23,7 @@ import type {
   SuiteKeys,
   SystemPlan,
   WorkloadPlan,
+  WorldName,
 } from '../core/index.ts';
 
 /** A suite file after reading: its entries in order, with `matrix` expanded. */
@@ -80,6 +81,8 @@ export interface SuiteEntry {
   readonly sourceIndex?: number;
   /** Absent: 1. */
   readonly edition?: Edition;
+  /** Absent: the world of the campaign. */
+  readonly world?: WorldName;
 }
 
 /** `pace`: the interval and the duration are the defaults of `--nemesis`, which follow `timing` but are not drawn. */
@@ -178,6 +181,8 @@ export interface FileEntry extends FileKnobs {
   readonly description?: string;
   /** At the top, it applies to every entry that names none. */
   readonly edition?: 1 | 2;
+  /** Likewise. Never `attached`, to which only `--attach` leads. */
+  readonly world?: WorldName;
   /** Lists of values for keys: one entry is created for each combination. */
   readonly matrix?: { readonly [K in keyof FileKnobs]: readonly Exclude<FileKnobs[K], undefined>[] };
   readonly seeds?: number | string | readonly (number | string)[];

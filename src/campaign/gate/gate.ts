@@ -253,6 +253,7 @@ function withExitCode(result: ReturnType<typeof withGate>): GatedOutcome {
 interface GatedOptions {
   /** The number of planned runs of an entry. */
   readonly planned: (entry: SuiteEntry) => GatedEntry['planned'];
+  /** Of the entries that name none. */
   readonly world: WorldName;
   /** The command that measures the baselines again. It ends the error message about an unusable baseline. */
   readonly measureAnew: string;
@@ -267,7 +268,7 @@ interface GatedOptions {
 export function gatedEntries(entries: readonly SuiteEntry[], options: GatedOptions): GatedEntry[] {
   const read = new Map<string, BaselineEntries>();
   return entries.map((entry) => {
-    const { name, expect, gate, place } = entry;
+    const { name, expect, gate, place, world = options.world } = entry;
     const { baseline, ...others } = gate ?? {};
     const file = baselineFileOf(entry);
     const isCompared = file !== undefined && !options.measures(file);
@@ -276,8 +277,8 @@ export function gatedEntries(entries: readonly SuiteEntry[], options: GatedOptio
       planned: options.planned(entry),
       ...defined({ expect }),
       ...(gate === undefined ? {} : { limits: isCompared ? gate : others }),
-      ...(!isCompared ? {} : { baseline: baselineFor(name, file, options, read) }),
-      ...defined({ place }),
+      ...(!isCompared ? {} : { baseline: baselineFor(name, file, { ...options, world }, read) }),
+      ...defined({ place, world: entry.world }),
     };
   });
 }
@@ -311,17 +312,19 @@ function baselineFor(
 export interface NewBaseline {
   readonly entry: string;
   readonly file: string;
+  readonly world: WorldName;
 }
 
 /**
  * Writes the figures of a passed campaign to the baseline files that its suite names. Figures of other entries in these files are kept.
  * Returns a description of what was written, one line for each file.
  */
-export function updateBaselines(baselines: readonly NewBaseline[], runs: readonly RunSummary[], world: WorldName, build: string): string[] {
+export function updateBaselines(baselines: readonly NewBaseline[], runs: readonly RunSummary[], build: string): string[] {
   return [...new Set(baselines.map(({ file }) => file))].map((file) => {
-    const names = baselines.filter((baseline) => baseline.file === file).map(({ entry }) => entry);
+    const entries = baselines.filter((baseline) => baseline.file === file);
+    const names = entries.map(({ entry }) => entry);
     const ofFile = runs.filter(({ plan = '', figures }) => names.includes(plan) && figures !== undefined);
-    const measured = names.flatMap((name) => {
+    const measured = entries.flatMap(({ entry: name, world }) => {
       const figures = baselineOf(
         ofFile.filter(({ plan }) => plan === name),
         world,

@@ -31,8 +31,8 @@ function store(file: string, folders: readonly string[], suite: string | undefin
   const runs = lineages.flat().flatMap((campaign) => campaign.readRuns());
   const passed = runs.filter(({ outcome, figures }) => outcome === 'pass' && figures !== undefined);
   const names = [...new Set(passed.map(({ plan = '' }) => plan))];
-  const worldOf = (name: string): WorldName | undefined =>
-    lineages.flat().find(({ record }) => record.entries.some((entry) => entry.name === name))?.record.world;
+  const gated = lineages.flat().flatMap(({ record }) => record.entries.map(({ name, world = record.world }) => ({ name, world })));
+  const worldOf = (name: string): WorldName | undefined => gated.find((entry) => entry.name === name)?.world;
   const entries = Object.fromEntries(names.flatMap((name) => baselineEntry(name, passed, worldOf(name))));
   if (names.length === 0)
     throw badInput(

@@ -11,11 +11,13 @@ import {
   fixedNodesOf,
   maxNodesOf,
   orUndefined,
+  type Systems,
   startedWorldNames,
   type WorldName,
   worldNamed,
 } from '../../core/index.ts';
 import type { TriedStep } from '../../run/index.ts';
+import type { SuiteEntry } from '../../suite/index.ts';
 import { standardOutput } from '../ending.ts';
 import { enterWorld } from '../enter-world.ts';
 import { attachOption, MAX_NODES, resultsOption, wholeNumber, worldOption } from '../options/options.ts';
@@ -50,7 +52,9 @@ export function doctorCommand(): Command {
       "how long a node may take to start, like 90s; default: the suite's or the module's readyTimeout, or 20s",
     )
     .option('--binary <path>', 'the program to try, for a system with the setting `binary`')
-    .addOption(worldOption('where to try --system; default: local, unless the system declares its ports').choices(realWorlds))
+    .addOption(
+      worldOption("where to try the system; default: the suite's world, or local unless the system declares its ports").choices(realWorlds),
+    )
     .addOption(attachOption())
     .addOption(resultsOption())
     .action(async (suite: string | undefined, flags: DoctorFlags) => {
@@ -73,10 +77,12 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   const chosen = chosenWorld(flags);
   const readyTimeoutMs = flags.readyTimeout === undefined ? undefined : parsePositiveDuration(flags.readyTimeout, '--ready-timeout');
   const subjectFlags = (nodes: number | undefined) => ({ bug: [], ...defined({ system, workload, nodes, binary, attach }) });
-  const open = async (count: number | undefined) => {
-    const { entries, systems } = await subjectWithoutPlans(suite, subjectFlags(count), chosen ?? 'local');
+  const open = async (count: number | undefined, world = chosen): Promise<{ entry: SuiteEntry; systems: Systems }> => {
+    const { entries, systems } = await subjectWithoutPlans(suite, subjectFlags(count), world);
     const [first] = entries;
     if (first === undefined) throw new Error('the suite has no entry');
+    // The steps need real processes.
+    if (!worldNamed(first.world).realProcesses) return open(count, 'local');
     return { entry: { ...first, phases: { ...first.phases, ...defined({ readyTimeoutMs }) } }, systems };
   };
   const usual = await open(wanted);

@@ -62,6 +62,7 @@ import {
   parsePositiveDuration,
   readPlan,
   requirePossibleFaults,
+  requireRealUpgrade,
   sameArguments,
   splitList,
   subjectWithPlans,
@@ -78,7 +79,10 @@ export interface PlannedCampaign
   readonly gated: readonly GatedEntry[];
   /** The baselines to write if the campaign passes. */
   readonly newBaselines: readonly NewBaseline[];
+  /** Of the entries that name none. */
   readonly world: WorldName;
+  /** The line with which a pass ends. */
+  readonly passHint?: string;
 }
 
 /** Random seeds are short, so that they are easy to type. */
@@ -93,22 +97,23 @@ const QUIET_RUNS_MAX = 2000;
 /** `paths`: a suite, or stored plans and folders of them. None: the built-in suite. */
 export async function planCampaign(paths: readonly string[], flags: RunFlags, environment: NodeEnvironment): Promise<PlannedCampaign> {
   const { shard } = flags;
-  const wanted = chosenWorld(flags) ?? 'local';
-  if (flags.keepRunning === true && !worldNamed(wanted).realProcesses)
-    throw badInput('nothing-to-keep', '--keep-running: a simulated cluster has no processes that could keep running');
+  const chosen = chosenWorld(flags);
+  const wanted = chosen ?? 'local';
+  requireProcessesToKeep(flags, [wanted]);
   requireRealJobs(flags, wanted);
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
   await enterWorld(wanted);
   const [suite, another] = paths;
   if (suite !== undefined && another === undefined && isPlanFile(suite)) return planFile(suite, flags);
   const arePlans = another !== undefined || paths.some(namesPlans);
-  const subject = arePlans ? subjectOfPlans(paths) : await subjectWithPlans(suite, flags, wanted);
+  const subject = arePlans ? subjectOfPlans(paths) : await subjectWithPlans(suite, flags, chosen);
   if (subject.entries.length === 0) requireUnchangedPlans(flags, entryFlags);
-  const world = chooseCampaignWorld(subject, chosenWorld(flags));
+  const world = chooseCampaignWorld(subject, chosen);
+  requireRealJobs(flags, world);
   await enterWorld(world);
   const stored = await storedEntries(subject, flags);
   const ofSuite = flags.updateBaseline === true ? subject.entries : markOldBaselines(subject.entries, subject.systems, flags, world);
-  const entries = [...stored, ...ofSuite.map((entry) => withVariables(entry, Object.keys(environment)))];
+  const entries = [...stored, ...ofSuite.map((entry) => withVariables(entry, Object.keys(environment), world))];
   requireListableRuns(entries, flags, world);
   const definition = hashCampaignDefinition(entries, { kind: 'run', world, strategy: flags.explore });
   const isContinuing = flags.lastFailed === true;
@@ -117,8 +122,17 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   // With `--last-failed`, the runs already belong to the shard.
   const jobs = isContinuing ? selected : cutShard(selected, shard);
   requireFewRuns(jobs.length, shard);
+  // An entry that is not selected needs nothing of this machine.
+  const worlds = [...new Set(selected.map(({ entry }) => entry.world ?? world))];
+  requireProcessesToKeep(flags, worlds);
+  await enterWorld(...worlds);
   if (jobs.length > QUIET_RUNS_MAX) process.stderr.write(`faultline: making the plans of ${plural(jobs.length, 'run')}\n`);
-  const expand = expanderOf(suite, flags, world, subject.systems);
+  const expanders = new Map(worlds.map((each) => [each, expanderOf(suite, flags, each, subject.systems)]));
+  const expand = (job: Job): Expansion => {
+    const expander = expanders.get(job.entry.world ?? world);
+    if (expander === undefined) throw new Error(`${job.entry.name} was not selected`);
+    return expander(job);
+  };
   const inSelection = countByEntry(selected);
   const inShard = countByEntry(jobs);
   const selectedEntries = entries.filter((entry) => inSelection(entry) > 0);
@@ -130,7 +144,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const measures = measuredBaselines(flags);
   const newBaselines = selectedEntries.flatMap((entry) => {
     const file = baselineFileOf(entry);
-    return file !== undefined && measures(file) ? [{ entry: entry.name, file }] : [];
+    return file !== undefined && measures(file) ? [{ entry: entry.name, file, world: entry.world ?? world }] : [];
   });
   for (const file of new Set(newBaselines.map((each) => each.file))) requireReplaceable(file);
   if (flags.updateBaseline === true && newBaselines.length === 0)
@@ -155,10 +169,10 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   ] as const;
   return {
     suite: subject.name,
-    ...defined({ file: subject.file }),
+    ...defined({ file: subject.file, passHint: subject.passHint }),
     runs: jobs.map(runOf),
     ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, flags, world, runOf) }),
-    gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, world) }),
+    gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, worlds) }),
     newBaselines,
     world,
     ...defined({ shard, part, rerun: shard && rerunTemplate(`run ${sameArguments(paths, flags, ofShards)}`) }),
@@ -166,6 +180,11 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     definition,
     selection: selectionOf(definition, { grep, grepInvert, seeds, repeat, budgetMs }),
   };
+}
+
+function requireProcessesToKeep({ keepRunning }: RunFlags, worlds: readonly WorldName[]): void {
+  if (keepRunning === true && !worlds.some((world) => worldNamed(world).realProcesses))
+    throw badInput('nothing-to-keep', '--keep-running: a simulated cluster has no processes that could keep running');
 }
 
 /** `--scenario` takes the same options in every world, although simulated runs take turns. */
@@ -194,7 +213,9 @@ function* furtherRuns(
   for (let round = 1; round <= rounds; round += 1) {
     for (const { entry, seed } of searched) {
       const goesDeeper = hasScenarios(entry) && (flags.explore ?? flags.attach) === undefined && onlyScenarioOf(entry) === undefined;
-      yield runOf(goesDeeper ? { entry, seed: deepSeedOf(seed, round, world), explore: 'deep' } : { entry, seed: seed + round });
+      yield runOf(
+        goesDeeper ? { entry, seed: deepSeedOf(seed, round, entry.world ?? world), explore: 'deep' } : { entry, seed: seed + round },
+      );
     }
   }
 }
@@ -221,8 +242,15 @@ function measuredBaselines({ updateBaseline, shard, lastFailed: continues }: Run
 }
 
 /** How to measure the baseline that a suite names. In virtual time the same seed gives the same run, so repeating it is useless. */
-export function measureAnew(suite: string | undefined, flags: SubjectFlags, world: WorldName): string {
-  const more: [string, string | number][] = [worldNamed(world).deterministic ? ['--world', world] : ['--repeat', 5]];
+export function measureAnew(
+  suite: string | undefined,
+  flags: SubjectFlags & Pick<RunFlags, 'world'>,
+  worlds: readonly WorldName[],
+): string {
+  const more = [
+    ['--world', flags.world],
+    ['--repeat', worlds.every((world) => worldNamed(world).deterministic) ? undefined : 5],
+  ] as const;
   return `To measure it: npx faultline run ${sameArguments(suite, { ...flags, bug: [] }, more)} --update-baseline`;
 }
 
@@ -278,7 +306,7 @@ function repeated(jobs: readonly Job[], flags: RunFlags, world: WorldName): Job[
 
 /** In the simulation the same plan gives the same run, so it is repeated only on request. */
 function repeatCount(entry: SuiteEntry, { repeat }: RunFlags, world: WorldName): number {
-  return repeat ?? (worldNamed(world).deterministic ? 1 : entry.repeat);
+  return repeat ?? (worldNamed(entry.world ?? world).deterministic ? 1 : entry.repeat);
 }
 
 /** The same arguments, narrowed to this run. The command names no run folder, which may be on another machine or deleted. */
@@ -287,7 +315,7 @@ function reproducer(paths: readonly string[], flags: RunFlags, single: boolean, 
     ['--world', flags.world],
     ['--seed', isStored(job.entry) ? undefined : job.seed],
     ['--grep', single ? undefined : exactGrepPattern(job)],
-    ['--repeat', !worldNamed(world).deterministic && job.entry.repeat > 1 ? 1 : undefined],
+    ['--repeat', !worldNamed(job.entry.world ?? world).deterministic && job.entry.repeat > 1 ? 1 : undefined],
     ...variables(flags),
   ];
   return () => `npx faultline run ${sameArguments(paths, flags, more)}${stopOption(flags)}`;
@@ -306,8 +334,8 @@ export function scenarioBaseCommand(
   job: Job,
   world: WorldName,
 ): string | undefined {
-  const { realProcesses } = worldNamed(world);
   const { entry, seed } = job;
+  const { realProcesses } = worldNamed(entry.world ?? world);
   const selection = isStored(entry) ? undefined : selectionForScenarios(entry, entries, flags, strategyOfJob(job, flags, world));
   if (selection === undefined) return undefined;
   const { explore: _, ...same } = flags;
@@ -321,7 +349,7 @@ export function scenarioBaseCommand(
 }
 
 function strategyOfJob({ entry, explore }: Job, flags: SubjectFlags, world: WorldName): ExploreStrategy {
-  return explore ?? (worldNamed(world).realProcesses ? (flags.explore ?? 'random') : strategyOf(entry, flags));
+  return explore ?? (worldNamed(entry.world ?? world).realProcesses ? (flags.explore ?? 'random') : strategyOf(entry, flags));
 }
 
 /** Names without values, because the values are not stored. A repeated run takes them from the environment. */
@@ -329,12 +357,15 @@ function variables({ env = [] }: Partial<Pick<RunFlags, 'env'>>): (readonly [str
   return env.map((text) => ['--env', text.split('=')[0] ?? ''] as const);
 }
 
-function withVariables(entry: SuiteEntry, names: readonly string[]): SuiteEntry {
-  return names.length === 0 ? entry : { ...entry, system: { ...entry.system, env: names } };
+/** Beside runs on real processes, a simulated entry does without the variables. A simulated campaign refuses them. */
+function withVariables(entry: SuiteEntry, names: readonly string[], world: WorldName): SuiteEntry {
+  const areForOthers = worldNamed(world).realProcesses && !worldNamed(entry.world).realProcesses;
+  return names.length === 0 || areForOthers ? entry : { ...entry, system: { ...entry.system, env: names } };
 }
 
 function expanderOf(suite: string | undefined, flags: RunFlags, world: WorldName, systems: Systems): (job: Job) => Expansion {
   const fixed = fixedBy(suite, flags);
+  requireRealUpgrade(flags, world);
   if (!worldNamed(world).realProcesses) return (job) => drawPlan(job.entry, job.seed, strategyOfJob(job, flags, world), fixed, systems);
   if (flags.explore === 'pct')
     throw badInput('explore-local', '--explore pct needs --world simulated; real processes have swarm, deep and random');

@@ -52,11 +52,15 @@ export function markOldBaselines(
   return entries.map((entry) => {
     const figures = baselines.get(baselineFileOf(entry))?.[entry.name];
     if (figures === undefined || figures.planVersion !== undefined) return entry;
-    const isSwarm = explore === undefined && !worldNamed(world).realProcesses;
+    const isSwarm = explore === undefined && !worldNamed(entry.world ?? world).realProcesses;
     const isCluster = fixedNodesOf(systemOf(systems, entry.system)) === undefined;
     if (isSwarm && isCluster && hasScenarios(entry))
       process.stderr.write(
         `faultline: ${entry.name}: its baseline was measured with --explore swarm, which has no failover scenarios, so these runs use that too. \`run --world simulated --update-baseline\` measures it with the scenarios\n`,
+      );
+    if (entry.edition !== undefined)
+      process.stderr.write(
+        `faultline: ${entry.name}: its baseline is older than edition ${entry.edition}, so it keeps the faults and the load that were measured. \`run --update-baseline\` lifts that\n`,
       );
     return { ...entry, edition: 0 };
   });

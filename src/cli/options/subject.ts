@@ -13,7 +13,6 @@ import {
   type Ms,
   maxNodesOf,
   messageOf,
-  newestEdition,
   type Plan,
   planNameLengthMax,
   type ResolvedSystem,
@@ -65,10 +64,12 @@ import {
   type SuiteEntry,
   type SuitePlans,
   suiteFaultError,
+  suiteWorldError,
   systemsOfSuite,
 } from '../../suite/index.ts';
 import { attachmentOf } from './attach.ts';
 import { defaultSuite, withCheckableWorkload, withDefaultFaults, withOpenDefaults, withSuitableFaults } from './default-suite.ts';
+import { editionHintOf, withEdition } from './editions.ts';
 import { findingNamesOf } from './finding-names.ts';
 import { type SubjectFlags, subjectOptions } from './options.ts';
 import { entriesForScenarios, requireScenarioOptions, splitByScenario } from './scenario-entries.ts';
@@ -83,11 +84,13 @@ export interface Subject {
   readonly plans?: SuitePlans | undefined;
   /** Contains the systems of the entries. */
   readonly systems: Systems;
+  /** The line with which a pass ends. */
+  readonly passHint?: string;
 }
 
 /** Like `subjectWithPlans`, for the commands that run no stored plans. */
-export async function subjectWithoutPlans(suite: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
-  const { plans, ...subject } = await subjectWithPlans(suite, flags, world);
+export async function subjectWithoutPlans(suite: string | undefined, flags: SubjectFlags, chosen: WorldName | undefined): Promise<Subject> {
+  const { plans, ...subject } = await subjectWithPlans(suite, flags, chosen);
   if (plans === undefined) return subject;
   if (subject.entries.length === 0)
     throw badInput('only-plans', `expected a suite with entries, got ${suite}, which has only plans; \`faultline run\` runs those`);
@@ -95,8 +98,12 @@ export async function subjectWithoutPlans(suite: string | undefined, flags: Subj
   return subject;
 }
 
-/** What to run, changed by the options. `--bug` selects its directed plan only on real processes, if nothing else chooses the faults. */
-export async function subjectWithPlans(given: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
+/**
+ * What to run, changed by the options. `--bug` selects its directed plan only on real processes, if nothing else chooses the faults.
+ * `chosen`: the world of the command, if it has one. The entries then name none.
+ */
+export async function subjectWithPlans(given: string | undefined, flags: SubjectFlags, chosen: WorldName | undefined): Promise<Subject> {
+  const world = chosen ?? 'local';
   const suite = given === undefined ? undefined : findSuite(given);
   const scenarios = flags.scenario === undefined ? undefined : splitList(flags.scenario);
   const { system, opened } = await openSubject(suite, flags);
@@ -114,7 +121,7 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
         );
   const isOurs = suite === undefined || isShippedSuite(suite);
   const changed = entries.map((written) => {
-    const entry = withEdition(written, flags, isOurs);
+    const entry = withEdition(chosen === undefined ? written : withoutWorld(written), flags, isOurs);
     const found = findSystem(systems, system ?? entry.system);
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
@@ -129,21 +136,35 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
     // A directed plan has chosen its workload. That of a suite gives way to the default of another system.
     const isDefault = (isBuiltIn && entry.nemesis.kind === 'random') || overridden.workload !== entry.workload;
     const checkable = flags.workload === undefined && isDefault ? withCheckableWorkload(overridden, systems) : overridden;
-    return withSuitableFaults(checkable, systems, world);
+    return withSuitableFaults(checkable, systems, entry.world ?? world);
   });
+  if (suite !== undefined) requirePossibleWorlds(suite, changed, opened);
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
   for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
-  if (flags.upgradeTo !== undefined && !worldNamed(world).realProcesses)
-    throw badInput('upgrade-simulated', '--upgrade-to: expected real processes, because the simulation runs no binaries');
+  requireRealUpgrade(flags, world);
   const used = changed.map(({ system: { name, from } }) => from ?? name);
   requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used), used);
-  return { name, ...defined({ file: suite, plans }), entries: splitByScenario(changed, systems, suite === undefined), systems };
+  const passHint = isOurs ? undefined : editionHintOf(named.entries, flags);
+  return { name, ...defined({ file: suite, plans, passHint }), entries: splitByScenario(changed, systems, suite === undefined), systems };
 }
 
-/** The built-in and shipped suites have the newest edition. */
-function withEdition(entry: SuiteEntry, flags: SubjectFlags, isOurs: boolean): SuiteEntry {
-  const edition = flags.edition ?? (isOurs ? newestEdition : entry.edition);
-  return { ...entry, ...defined({ edition }) };
+function withoutWorld({ world: _, ...entry }: SuiteEntry): SuiteEntry {
+  return entry;
+}
+
+/** Refuses an entry that names a world in which its system cannot run. */
+function requirePossibleWorlds(suite: string, entries: readonly SuiteEntry[], opened: OpenedSystems): void {
+  for (const [i, { world, system: ref, sourceIndex = i }] of entries.entries()) {
+    const system = findSystem(opened.systems, ref);
+    if (world === undefined || system === undefined || worldFor(system, world) === world) continue;
+    const error = needsSeparateAddresses(system, world);
+    throw suiteWorldError(suite, knownNames(opened), sourceIndex, error.message) ?? error;
+  }
+}
+
+export function requireRealUpgrade({ upgradeTo }: SubjectFlags, world: WorldName): void {
+  if (upgradeTo !== undefined && !worldNamed(world).realProcesses)
+    throw badInput('upgrade-simulated', '--upgrade-to: expected real processes, because the simulation runs no binaries');
 }
 
 /** The only entry of the suite that the system gets if none is given. */
@@ -164,10 +185,16 @@ export function withKnown(entry: SuiteEntry, known: readonly KnownFinding[]): Su
   return { ...entry, known: [...(entry.known ?? []), ...known] };
 }
 
-/** The world of a campaign: the chosen one, or else `local`, unless one of its systems needs more. */
-export function chooseCampaignWorld({ entries, systems }: Pick<Subject, 'entries' | 'systems'>, chosen: WorldName | undefined): WorldName {
+/**
+ * The world of a campaign: the one that everything in it names. Otherwise that of the entries that name none: the chosen one, or else
+ * `local`, unless one of their systems needs more.
+ */
+export function chooseCampaignWorld({ entries, plans, systems }: Omit<Subject, 'name'>, chosen: WorldName | undefined): WorldName {
+  const named = entries[0]?.world;
+  if (named !== undefined && plans === undefined && entries.every(({ world }) => world === named)) return named;
   const wanted = chosen ?? 'local';
   const demanding = entries
+    .filter(({ world }) => world === undefined)
     .flatMap((entry) => findSystem(systems, entry.system) ?? [])
     .find((system) => worldFor(system, wanted) !== wanted);
   if (demanding === undefined) return wanted;
@@ -382,7 +409,7 @@ export function requirePossibleFaults(
   const names = new Set(selected.map(({ name }) => name));
   const found = entries.flatMap((entry, i) =>
     names.has(entry.name)
-      ? impossibleFaults(entry, systems, world).map((unmet) => ({
+      ? impossibleFaults(entry, systems, entry.world ?? world).map((unmet) => ({
           ...problemOf(unmet, unmet.fault),
           entry: entry.sourceIndex ?? i,
           name: entry.name,

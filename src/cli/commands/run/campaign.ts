@@ -110,9 +110,9 @@ function pointLatestAtWorst(root: string, runs: readonly RunSummary[]): void {
 /**
  * Writes the baselines, and returns a message. Only a campaign that passed is a baseline, because a baseline describes a healthy system.
  */
-function saveBaselines({ newBaselines, world }: PlannedCampaign, { outcome, runs }: CampaignSummary): string {
+function saveBaselines({ newBaselines }: PlannedCampaign, { outcome, runs }: CampaignSummary): string {
   if (outcome !== 'pass') return 'No baseline was written, because the runs did not pass';
-  return updateBaselines(newBaselines, runs, world, buildId())
+  return updateBaselines(newBaselines, runs, buildId())
     .map((baseline) => `Wrote the baseline ${baseline}. Later runs are compared with it`)
     .join('\n');
 }

@@ -16,7 +16,9 @@ import { reporterOption, verboseOption } from '../../output/reporters.ts';
 /** `faultline run`: runs a suite, a directed plan or stored plans, on real processes or in the simulation. */
 export function runCommand(): Command {
   const own = [
-    worldOption('real processes on loopback (local, the default) or with an address each (namespaces), or a deterministic simulation'),
+    worldOption(
+      'real processes on loopback (local) or with an address each (namespaces), or a deterministic simulation; default: that of the suite, or local',
+    ),
     attachOption(),
     environmentOption(),
     jobsOption('number of runs on real processes at one time, by default 1').conflicts('keepRunning'),

@@ -57,7 +57,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
     world: 'simulated',
     measures: () => false,
-    measureAnew: measureAnew(suite, flags, 'simulated'),
+    measureAnew: measureAnew(suite, { ...flags, world: 'simulated' }, ['simulated']),
   });
   const violationsMax = flags.keepGoing === true ? Number.POSITIVE_INFINITY : Number(flags.bail ?? 1);
   const ending = flags.keepGoing === true ? ' --keep-going' : violationsMax > 1 ? ` --bail ${violationsMax}` : '';
@@ -70,7 +70,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     gated,
     definition,
     selection: selectionOf(definition, allSeeds),
-    ...defined({ shard, file: subject.file, part: partOf(flags, '--seeds', [['--budget', flags.budget]]) }),
+    ...defined({ shard, file: subject.file, passHint: subject.passHint, part: partOf(flags, '--seeds', [['--budget', flags.budget]]) }),
     rerun: rerunTemplate(`sim${ending} ${sameArguments(suite, flags, [['--seeds', flags.seed], ...selectionArguments(flags)])}`),
   };
   const output = new CampaignOutput({ kind: 'sim', ...identity }, flags, reporters);
