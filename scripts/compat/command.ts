@@ -43,6 +43,8 @@ export interface RecordedCommand {
 }
 
 export interface Recording {
+  /** The newest edition of the release. */
+  readonly edition: number;
   readonly commands: readonly RecordedCommand[];
   contentOf(hash: string): Buffer;
 }

@@ -81,7 +81,7 @@ beforeAll(async () => {
   await run('status', { NODES: 'localhost:1' });
   // A command that read the files of the recording would now exit with 9.
   write(join(cwd, 'number'), '9');
-  recording = { commands: readCommands(at('commands')), contentOf: (hash) => readFileSync(at('contents', hash)) };
+  recording = { edition: 1, commands: readCommands(at('commands')), contentOf: (hash) => readFileSync(at('contents', hash)) };
 });
 
 const compareWith = (next: Build) => compareCommands(recording, { release, next, isListed: () => false });

@@ -1,10 +1,12 @@
 /**
  * Runs each recorded command on the new build. Real processes and drawn seeds make results vary, so a result that differs from the recorded
- * one counts only if it does so in each repeat, while the release keeps its own.
+ * one counts only if it does so in each repeat, while the release keeps its own. Commands are compared in the release's edition.
+ * Those that passed a correct system must also pass in the newest one.
  */
 import { availableParallelism } from 'node:os';
 import pMap from 'p-map';
 import type { Command, RecordedCommand, Recording, Result } from './command.ts';
+import { newestEditionOf, plantsBug } from './editions.ts';
 import { belongsToSummary, lostFields } from './json-fields.ts';
 import type { Build } from './release.ts';
 import { type Replayed, replay } from './replay.ts';
@@ -21,6 +23,8 @@ export interface ChangedExitCode {
   readonly from: Result['exitCode'];
   readonly to: Result['exitCode'];
   readonly output: string;
+  /** The exit code is kept in the release's edition, and differs only in the newest one. */
+  readonly inNewestEdition?: true;
 }
 
 interface LostField {
@@ -58,33 +62,44 @@ interface Suspect<Difference> {
 
 export async function compareCommands(recording: Recording, options: CompareOptions): Promise<Comparison> {
   const concurrency = availableParallelism();
-  const { exitCodes, fields } = await findSuspects(recording, options, concurrency);
+  // A build without a newer edition needs no option, and may not know it.
+  const edition = newestEditionOf(options.next) > recording.edition ? recording.edition : undefined;
+  const { exitCodes, fields } = await findSuspects(recording, options, edition, concurrency);
   const isSteady = repeater(recording, options);
   const differences: CommandDifference[] = [];
   const unsteady: ChangedExitCode[] = [];
 
   const confirmExitCode = async ({ recorded, difference }: Suspect<ChangedExitCode>): Promise<void> => {
-    const counts = await isSteady(recorded, ({ exitCode }) => exitCode === difference.from);
+    const counts = await isSteady(
+      recorded,
+      difference.inNewestEdition ? undefined : edition,
+      ({ exitCode }) => exitCode === difference.from,
+    );
     (counts ? differences : unsteady).push(difference);
   };
   const confirmField = async (suspects: readonly Suspect<LostField>[]): Promise<void> => {
     const quickest = suspects.toSorted((a, b) => a.recorded.durationMs - b.recorded.durationMs).slice(0, WITNESSES_MAX);
     for (const { recorded, difference } of quickest)
-      if (await isSteady(recorded, (result) => result.fields.includes(difference.field))) return void differences.push(difference);
+      if (await isSteady(recorded, edition, (result) => result.fields.includes(difference.field))) return void differences.push(difference);
   };
   await pMap(exitCodes, confirmExitCode, { concurrency });
   await pMap(fields, confirmField, { concurrency });
   return { differences, unsteady };
 }
 
-async function findSuspects(recording: Recording, { next, isPart = false, isListed, onProgress }: CompareOptions, concurrency: number) {
+async function findSuspects(
+  recording: Recording,
+  { next, isPart = false, isListed, onProgress }: CompareOptions,
+  edition: number | undefined,
+  concurrency: number,
+) {
   const exitCodes: Suspect<ChangedExitCode>[] = [];
   const fields = new Map<string, Suspect<LostField>[]>();
   const remaining = new Set<string>();
   let doneCount = 0;
   const runOnce = async (recorded: RecordedCommand): Promise<void> => {
     const { command, result } = recorded;
-    const { exitCode, output, fields: fieldsNow } = await replay(recorded, recording, next);
+    const { exitCode, output, fields: fieldsNow, gotEdition } = await replay(recorded, recording, next, edition);
     for (const field of fieldsNow) remaining.add(field);
     doneCount += 1;
     onProgress?.(doneCount, recording.commands.length);
@@ -97,6 +112,11 @@ async function findSuspects(recording: Recording, { next, isPart = false, isList
       const group = `${isListed(difference)} ${field}`;
       fields.set(group, [...(fields.get(group) ?? []), { recorded, difference }]);
     }
+    if (!gotEdition || exitCode !== 0 || plantsBug(command)) return;
+    const newest = await replay(recorded, recording, next);
+    if (newest.exitCode === 0) return;
+    const difference = { kind: 'exit-code', command, from: 0, to: newest.exitCode, output: newest.output, inNewestEdition: true } as const;
+    exitCodes.push({ recorded, difference });
   };
   await pMap(recording.commands, runOnce, { concurrency });
   const wasCommon = (field: string): boolean =>
@@ -109,17 +129,17 @@ async function findSuspects(recording: Recording, { next, isPart = false, isList
 /** The returned function says whether each repeat on the release has a property, and none on the new build. It makes each repeat once. */
 function repeater(recording: Recording, { release, next }: ComparedBuilds) {
   const made = new Map<RecordedCommand, Map<string, Promise<Replayed>>>();
-  const repeat = (recorded: RecordedCommand, build: Build, round: number): Promise<Replayed> => {
+  const repeat = (recorded: RecordedCommand, build: Build, round: number, edition?: number): Promise<Replayed> => {
     const repeats = made.get(recorded) ?? new Map<string, Promise<Replayed>>();
-    const name = `${build.tree} ${round}`;
-    const result = repeats.get(name) ?? replay(recorded, recording, build);
+    const name = `${build.tree} ${round} ${edition}`;
+    const result = repeats.get(name) ?? replay(recorded, recording, build, edition);
     made.set(recorded, repeats.set(name, result));
     return result;
   };
-  return async (recorded: RecordedCommand, isAsReleased: (result: Result) => boolean): Promise<boolean> => {
+  return async (recorded: RecordedCommand, edition: number | undefined, isAsReleased: (result: Result) => boolean): Promise<boolean> => {
     for (let round = 0; round < REPEATS; round++) {
       if (release !== undefined && !isAsReleased(await repeat(recorded, release, round))) return false;
-      if (isAsReleased(await repeat(recorded, next, round))) return false;
+      if (isAsReleased(await repeat(recorded, next, round, edition))) return false;
     }
     return true;
   };

@@ -13,6 +13,7 @@ afterAll(folder.remove);
 
 const command: Command = { source: 'a.test.ts > passes', program: 'faultline', args: ['run', 'a.yaml'], cwd: '/', env: {}, inputs: [] };
 const changed: ChangedExitCode = { kind: 'exit-code', command, from: 0, to: 1, output: 'a run\nVIOLATION  Lost write\n' };
+const inNewest: ChangedExitCode = { ...changed, inNewestEdition: true };
 const lost: Difference = { kind: 'field', command, field: 'standard output: outcome' };
 const mistyped: Difference = { kind: 'type', example: 'a.mts', line: 3, message: 'TS2339: no member' };
 
@@ -32,6 +33,9 @@ it.each([
   [changed, '{ source: a.test.ts, from: 0, to: 2, wasWrong: another change }', 1],
   [changed, '{ source: b.test.ts, from: 0, to: 1, wasWrong: another test }', 1],
   [changed, '{ source: a.test.ts, command: b.yaml, from: 0, to: 1, wasWrong: another command }', 1],
+  [inNewest, '{ source: a.test.ts, from: 0, to: 1, inNewestEdition: true, wasWrong: the store lacks its fsync }', 0],
+  [inNewest, '{ source: a.test.ts, from: 0, to: 1, wasWrong: another edition }', 1],
+  [changed, '{ source: a.test.ts, from: 0, to: 1, inNewestEdition: true, wasWrong: another edition }', 1],
   [lost, '{ source: a.test.ts, field: "standard output: outcome", wasWrong: it was untrue }', 0],
   [lost, '{ source: a.test.ts, from: 0, to: 1, wasWrong: another kind }', 1],
   [mistyped, '{ example: a.mts, message: TS2339, wasWrong: the member never had a value }', 0],
@@ -45,6 +49,7 @@ it('a break names its test, its command and the new verdict', () => {
   expect(report([changed]).text).toMatch(
     /exit code 0 became 1: a.test.ts > passes\n +faultline run a.yaml\n +now: VIOLATION {2}Lost write\n/,
   );
+  expect(report([inNewest]).text).toContain('exit code 0 became 1 in the newest edition: a.test.ts');
 });
 
 it.each(['{ source: a, from: 0, to: 1 }', '{ source: a, from: 0, to: 1, wasWrong: " " }', '{ source: a, from: 0, to: 1, meant: yes }'])(

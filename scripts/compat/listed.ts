@@ -14,7 +14,7 @@ const exitCode = z.union([z.int(), z.literal('none')]);
 
 /** `source` and `command` match if they are contained in those of a difference. */
 const differenceShapes = [
-  { source: text, command: text.optional(), from: exitCode, to: exitCode },
+  { source: text, command: text.optional(), from: exitCode, to: exitCode, inNewestEdition: z.literal(true).optional() },
   { source: text, command: text.optional(), field: text },
   { example: text, message: text },
 ] as const;
@@ -49,5 +49,7 @@ function matches(entry: Entry, difference: Difference): boolean {
   const { command } = difference;
   if (!command.source.includes(entry.source) || !commandLine(command).includes(entry.command ?? '')) return false;
   if (difference.kind === 'field') return 'field' in entry && entry.field === difference.field;
-  return 'from' in entry && entry.from === difference.from && entry.to === difference.to;
+  return (
+    'from' in entry && entry.from === difference.from && entry.to === difference.to && entry.inNewestEdition === difference.inNewestEdition
+  );
 }

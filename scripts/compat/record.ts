@@ -18,6 +18,7 @@ import { buildSync } from 'esbuild';
 import { execa } from 'execa';
 import { parse } from 'shell-quote';
 import { type Command, commandLine, programs, type RecordedCommand, type Recording } from './command.ts';
+import { newestEditionOf } from './editions.ts';
 import { pagesOf } from './manual.ts';
 import { hashOf, ownNamespaces, type RecorderSettings, SETTINGS_VARIABLE, SOURCE_VARIABLE } from './recorder.ts';
 import { CompatError, RECORDER_VARIABLE, type Release, repository } from './release.ts';
@@ -48,7 +49,8 @@ export async function recordingOf(release: Release, parts: readonly Part[]): Pro
     if (!existsSync(join(folder, 'recorded'))) await record(release, part, contentsFolder);
     for (const recorded of readCommands(join(folder, 'commands'))) commands.set(identityOf(recorded.command), recorded);
   }
-  return { commands: firstOfEachTest(commands.values()), contentOf: (hash) => readFileSync(join(contentsFolder, hash)) };
+  const edition = newestEditionOf(release);
+  return { edition, commands: firstOfEachTest(commands.values()), contentOf: (hash) => readFileSync(join(contentsFolder, hash)) };
 }
 
 function firstOfEachTest(commands: Iterable<RecordedCommand>): RecordedCommand[] {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { programs, type RecordedCommand, type Recording, type Result, withPlaces } from './command.ts';
+import { takesNewestEdition } from './editions.ts';
 import { restoreInputs } from './inputs.ts';
 import { watchJson } from './json-fields.ts';
 import type { Build } from './release.ts';
@@ -15,9 +16,12 @@ const EXTRA_MS_MAX = 120_000;
 export interface Replayed extends Result {
   /** What the command has printed, on both streams. */
   readonly output: string;
+  /** Whether the command got `--edition`. */
+  readonly gotEdition: boolean;
 }
 
-export function replay({ command, durationMs }: RecordedCommand, recording: Recording, build: Build): Promise<Replayed> {
+/** `edition`: for a command that would otherwise have the build's newest one. */
+export function replay({ command, durationMs }: RecordedCommand, recording: Recording, build: Build, edition?: number): Promise<Replayed> {
   return inTemporaryFolder(async (tmp) => {
     const places = { tmp, tree: build.tree, path: process.env['PATH'] ?? '', node: process.execPath };
     const placed = (text: string): string => withPlaces(text, places);
@@ -27,17 +31,20 @@ export function replay({ command, durationMs }: RecordedCommand, recording: Reco
     const folders = command.inputs.map(({ path }) => path).filter((path) => !path.includes('/'));
     const fieldsAfter = watchJson(tmp, folders);
     const variables = Object.entries(command.env).map(([name, value]) => [name, placed(value)]);
-    const args = [join(build.checkout, programs[command.program]), ...command.args.map(placed)];
-    const { exitCode, timedOut, stdout, all } = await execa(process.execPath, args, {
+    const cwd = placed(command.cwd);
+    const args = command.args.map(placed);
+    const gotEdition = edition !== undefined && command.program === 'faultline' && takesNewestEdition(args, cwd, build);
+    if (gotEdition) args.splice(1, 0, '--edition', `${edition}`);
+    const { exitCode, timedOut, stdout, all } = await execa(process.execPath, [join(build.checkout, programs[command.program]), ...args], {
       ...user,
-      cwd: placed(command.cwd),
+      cwd,
       env: { ...commandEnv(), TMPDIR: tmp, ...Object.fromEntries(variables) },
       stdin: 'ignore',
       all: true,
       timeout: SLOWDOWN_MAX * durationMs + EXTRA_MS_MAX,
       reject: false,
     });
-    return { exitCode: timedOut || exitCode === undefined ? 'none' : exitCode, fields: fieldsAfter(stdout), output: all };
+    return { exitCode: timedOut || exitCode === undefined ? 'none' : exitCode, fields: fieldsAfter(stdout), output: all, gotEdition };
   });
 }
 

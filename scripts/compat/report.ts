@@ -46,8 +46,9 @@ function linesOf(difference: Difference): string[] {
   if (difference.kind === 'type') return [`no longer compiles: ${difference.example}, line ${difference.line}`, difference.message];
   const { command } = difference;
   if (difference.kind === 'field') return [`lost field: ${difference.field}`, command.source, commandLine(command)];
-  const { from, to, output } = difference;
-  return [`exit code ${from} became ${to}: ${command.source}`, commandLine(command), `now: ${headlineOf(output)}`];
+  const { from, to, output, inNewestEdition } = difference;
+  const where = inNewestEdition ? ' in the newest edition' : '';
+  return [`exit code ${from} became ${to}${where}: ${command.source}`, commandLine(command), `now: ${headlineOf(output)}`];
 }
 
 /** The last verdict or error that the command has printed, or else its first line. */

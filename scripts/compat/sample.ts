@@ -16,6 +16,8 @@ const INPUT_BYTES_MAX = 50_000;
 const TRIALS = 2;
 
 interface SampleFile {
+  /** Absent: 1. */
+  readonly edition?: number;
   readonly commands: readonly RecordedCommand[];
   /** By hash, in Base64. */
   readonly contents: Readonly<Record<string, string>>;
@@ -23,8 +25,8 @@ interface SampleFile {
 
 export function readSample(file: string): Recording {
   if (!existsSync(file)) throw new CompatError(`${file} does not exist; --write-sample makes it`);
-  const { commands, contents }: SampleFile = JSON.parse(gunzipSync(readFileSync(file)).toString());
-  return { commands, contentOf: (hash) => Buffer.from(contents[hash] ?? '', 'base64') };
+  const { edition = 1, commands, contents }: SampleFile = JSON.parse(gunzipSync(readFileSync(file)).toString());
+  return { edition, commands, contentOf: (hash) => Buffer.from(contents[hash] ?? '', 'base64') };
 }
 
 /** Returns the number of commands in the sample. */
@@ -41,7 +43,7 @@ export async function writeSample(file: string, recording: Recording, release: B
   }
   const hashes = commands.flatMap(({ command }) => hashesOf(command));
   const contents = Object.fromEntries(hashes.map((hash) => [hash, recording.contentOf(hash).toString('base64')]));
-  const sample: SampleFile = { commands, contents };
+  const sample: SampleFile = { edition: recording.edition, commands, contents };
   writeFileSync(file, gzipSync(JSON.stringify(sample), { level: 9 }));
   return commands.length;
 }
