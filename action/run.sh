@@ -16,8 +16,8 @@ while IFS= read -r argument; do
 done <<< "${FAULTLINE_ARGS:-}"
 arguments+=(--results "$results" --reporter "text,github" --reporter "junit=$junit" --reporter "json=$document")
 
-# The world `namespaces` needs nftables, and user namespaces, which Ubuntu restricts since 24.04. Only GitHub's own runners are changed,
-# because they end with the job. If this fails, a run that needs that world says what is missing.
+# Power cuts and the world `namespaces` need user namespaces, which Ubuntu restricts since 24.04. That world also needs nftables. Only
+# GitHub's own runners are changed, because they end with the job. If this fails, a run says what is missing.
 if [ "${RUNNER_ENVIRONMENT:-}" = github-hosted ] && [ "${RUNNER_OS:-}" = Linux ]; then
   sudo -n sysctl -e -w kernel.apparmor_restrict_unprivileged_userns=0 >&2
   PATH=$PATH:/usr/sbin command -v nft > /dev/null || { sudo -n apt-get update && sudo -n apt-get install -y nftables; } >&2

@@ -1,8 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
+import { newestEdition } from '../../../src/core/index.ts';
+import { systemOf } from '../../../src/run/index.ts';
 import { makeFolder, runCli } from '../support/test-cli.ts';
+import { turnOnBaseline, turnOnStatus } from '../support/test-init.ts';
+import { makeProject } from '../support/test-own-project.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -22,3 +28,46 @@ it.each(['my app', "it's $HOME & more", '-dash', join(folder.path, 'absolute')])
     }
   },
 );
+
+async function initProject(...flags: string[]): Promise<string> {
+  const project = makeProject();
+  onTestFinished(project.remove);
+  await runCli(project.path, 'init', ...flags);
+  return project.path;
+}
+
+const load = (suite: string) => subjectWithoutPlans(suite, { bug: [] }, undefined);
+
+it.each([
+  ['faultline.yaml', []],
+  ['faultline/suite.yaml', ['--own', '--speaks', 'http']],
+  ['faultline/suite.yaml', ['--own', '--speaks', 'command']],
+])('writes the newest edition into %s with %j', async (suite, flags) => {
+  const { entries } = await load(join(await initProject(...flags), suite));
+  expect(new Set(entries.map(({ edition }) => edition))).toEqual(new Set([newestEdition]));
+});
+
+it('builds the system before the suite, and has no baseline until that is turned on', async () => {
+  const project = await initProject('--own', '--speaks', 'http');
+  const baselineOfSuite = async () => (await load(join(project, 'faultline/suite.yaml'))).entries[0]?.gate?.baseline?.file;
+  const stepNames = (): string => {
+    const steps: { name?: string }[] = parse(readFileSync(join(project, '.github/workflows/faultline.yml'), 'utf8')).jobs.faultline.steps;
+    return steps.map(({ name }) => name).join('; ');
+  };
+  expect(await baselineOfSuite()).toBeUndefined();
+  expect(stepNames()).toContain('Build your system; Run the suite');
+  turnOnBaseline(project);
+  expect(await baselineOfSuite()).toBe(join(project, 'faultline/baseline.json'));
+  expect(stepNames()).toMatch(/Build your system; Restore the baseline [^;]*; Measure a baseline [^;]*; Run the suite/);
+});
+
+it.each(['http', 'command'])('shows a `readStatus` with a `state` that works in the module of --speaks %s', async (speaks) => {
+  const project = await initProject('--own', '--speaks', speaks);
+  turnOnStatus(project);
+  const { entries, systems } = await load(join(project, 'faultline/suite.yaml'));
+  const [service] = systemOf(systems, entries[0]?.system ?? expect.fail()).services;
+  expect(service.observation.readStatus?.({ role: 'leader', term: 2, applied: 7, hash: 'ab' })).toMatchObject({
+    leads: true,
+    state: { index: 7, hash: 'ab' },
+  });
+});

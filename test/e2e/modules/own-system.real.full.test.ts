@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LEAK } from '../../../src/test-wait.ts';
 import { processesOf, runBuilt, runCli } from '../support/test-cli.ts';
+import { turnOnBaseline, turnOnStatus } from '../support/test-init.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
 
 const folder = makeProject();
@@ -33,7 +34,7 @@ describe('faultline init --own', () => {
     expect(commands).toEqual([
       '|',
       'npm ci',
-      '|',
+      'npm run build --if-present # or apt-get install, go build, a download',
       'npx faultline run faultline/suite.yaml --reporter text,github,junit=results/junit.xml',
       'npx faultline run faultline/suite.yaml --scenario all --jobs auto --reporter text,github,junit=results/junit-scenarios.xml',
       'npx faultline run faultline/suite.yaml --budget 10m --explore random --reporter text,github,junit=results/junit-search.xml',
@@ -46,7 +47,9 @@ describe('faultline init --own', () => {
 });
 
 describe('the types of faultline/system', () => {
-  it('accept valid modules in JavaScript and TypeScript, and reject unknown fields', () => {
+  it('accept valid modules in JavaScript and TypeScript, and reject unknown fields', async () => {
+    await cli('init', 'elected', '--own', '--only', 'system');
+    turnOnStatus(join(project, 'elected'));
     const lines = [
       "import { defineSystem, error, httpClient, ok, sameStatus, type ClientContext, type System } from 'faultline/system';",
       'const client = httpClient({',
@@ -73,7 +76,7 @@ describe('the types of faultline/system', () => {
     };
     writeFileSync(
       join(project, 'tsconfig.json'),
-      JSON.stringify({ compilerOptions: options, include: ['mine.ts', 'faultline/system.mjs'] }),
+      JSON.stringify({ compilerOptions: options, include: ['mine.ts', 'faultline/system.mjs', 'elected/faultline/system.mjs'] }),
     );
     const { status, stdout } = spawnSync(join(repository, 'node_modules/.bin/tsc'), ['-p', project], { encoding: 'utf8' });
     expect([status, stdout]).toEqual([0, '']);
@@ -84,6 +87,7 @@ describe('a run of an own system', () => {
   let correctRun: string;
 
   it('passes for the correct server, finds the planted bug, and writes the first baseline', async () => {
+    turnOnBaseline(project);
     const { code, stdout, stderr } = await cli(
       'run',
       suite,

@@ -10,6 +10,7 @@ import { readJunit } from '../../../src/report/junit/test-junit-schema.ts';
 import { loadSuite } from '../../../src/suite/index.ts';
 import { known } from '../../../src/suite/test-names.ts';
 import { main, makeFolder, optimizeLater, runCli } from '../support/test-cli.ts';
+import { turnOnBaseline } from '../support/test-init.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const docs = readFileSync(join(root, 'docs/guides/ci.md'), 'utf8');
@@ -220,10 +221,11 @@ describe('faultline init', () => {
     return commands({ steps: steps.filter((step) => (step.if?.includes('NIGHTLY') === true ? 'night' : 'push') === when) });
   }
 
-  it('creates a workflow that measures a missing baseline with a warning, compares later jobs with it, and searches at night', async () => {
+  it('creates a workflow that, with its baseline turned on, measures a missing baseline with a warning, compares later jobs with it, and searches at night', async () => {
     mkdirSync(join(project, 'node_modules'));
     symlinkSync(root, join(project, 'node_modules/faultline'));
     await runCli(project, 'init', '--own');
+    turnOnBaseline(project);
     const file = join(project, 'faultline/suite.yaml');
     writeFileSync(file, readFileSync(file, 'utf8').replace('seeds: 1..3', 'seeds: 1'));
     const push = () => shell(workflowCommands(project, 'push').replace('--repeat 5', ''), { CI: 'true' });

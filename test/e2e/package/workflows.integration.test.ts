@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { makeFolder, runCli } from '../support/test-cli.ts';
+import { turnOnBaseline } from '../support/test-init.ts';
 import { repository } from '../support/test-own-project.ts';
 
 describe.skipIf(!hasProgram('actionlint'))('actionlint accepts', () => {
@@ -16,6 +17,16 @@ describe.skipIf(!hasProgram('actionlint'))('actionlint accepts', () => {
     onTestFinished(folder.remove);
     await runCli(folder.path, ...command.split(' '));
     expectValid(readFileSync(join(folder.path, '.github/workflows/faultline.yml'), 'utf8'));
+  });
+
+  it('the workflow of `init --own` with its steps for a baseline', async () => {
+    const folder = makeFolder();
+    onTestFinished(folder.remove);
+    await runCli(folder.path, 'init', '--own', '--speaks', 'http');
+    turnOnBaseline(folder.path);
+    const workflow = readFileSync(join(folder.path, '.github/workflows/faultline.yml'), 'utf8');
+    expect(workflow).toMatch(/^ +uses: actions\/cache@/m);
+    expectValid(workflow);
   });
 
   const walkthroughs = readdirSync(join(repository, 'docs/walkthroughs')).map((name) => `walkthroughs/${name}`);

@@ -133,7 +133,7 @@ function init(folder: string, flags: InitFlags): number {
         : own
           ? ownNext(folder, speaks)
           : suiteNext(folder)),
-    ...installNext(folder, files, own),
+    ...installNext(folder, files),
   ];
   standardOutput.write(`${[...written, '', ...next, '', 'Runs are written to results/, which belongs in .gitignore.'].join('\n')}\n`);
   return 0;
@@ -212,12 +212,10 @@ function ownNext(folder: string, speaks: Speaks): string[] {
 }
 
 /** `npx` cannot download the package, so it must be installed in the project and, for the workflow, committed to its repository. */
-function installNext(folder: string, files: readonly NewFile[], own: boolean): string[] {
+function installNext(folder: string, files: readonly NewFile[]): string[] {
   const install = `Faultline is not installed in this project yet: npm i -D ./${packedFile()} (its README explains how to make that file).`;
   const commit = `The workflow installs Faultline with npm ci: commit ${packedFile()} with package.json and package-lock.json.`;
-  const baseline = 'Its first job measures the baseline, with which later jobs compare their speed.';
-  const workflow = own ? [commit, baseline] : [commit];
-  const lines = [...(isInstalled(folder) ? [] : [install]), ...(files.some(({ part }) => part === 'workflow') ? workflow : [])];
+  const lines = [...(isInstalled(folder) ? [] : [install]), ...(files.some(({ part }) => part === 'workflow') ? [commit] : [])];
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
@@ -240,7 +238,7 @@ function filesFor(folder: string): NewFile[] {
       path: join(folder, SUITE),
       text: suiteTemplate(projectName(folder), schema, systemOf(builtInSystems, { name: defaultSystemName })),
     },
-    { part: 'workflow', path: join(folder, ...workflowPath), text: workflowTemplate(SUITE) },
+    { part: 'workflow', path: join(folder, ...workflowPath), text: workflowTemplate(SUITE, '') },
   ];
 }
 
@@ -254,7 +252,7 @@ function ownFiles(folder: string, speaks: Speaks): NewFile[] {
       text: '# Measured on each machine, because machines differ in speed.\n/baseline.json\n',
     },
     ...system,
-    { part: 'workflow', path: join(folder, ...workflowPath), text: workflowTemplate(OWN_SUITE, `${OWN_FOLDER}/baseline.json`) },
+    { part: 'workflow', path: join(folder, ...workflowPath), text: workflowTemplate(OWN_SUITE, ownStepsTemplate()) },
   ];
 }
 
@@ -329,12 +327,18 @@ function suiteTemplate(name: string, schema: string, system: ResolvedSystem): st
 
 /**
  * A GitHub workflow that runs the suite, searches further each night, and keeps the runs. `npm ci` installs Faultline from the project's
- * package.json: the package is not published, so `npx` could not fetch it. `baseline` is the file that the suite compares with, and a cache
- * keeps it. A job without it measures it and warns, because a baseline from the commit under test accepts any slowdown of that commit.
+ * package.json: the package is not published, so `npx` could not fetch it.
  */
-function workflowTemplate(suite: string, baseline?: string): string {
-  const baselineSteps = baseline === undefined ? '' : fillTemplate('baseline-steps.yml', { suite, baseline });
-  return fillTemplate('workflow.yml', { suite, baselineSteps });
+function workflowTemplate(suite: string, ownSteps: string): string {
+  return fillTemplate('workflow.yml', { suite, ownSteps });
+}
+
+/**
+ * The step that builds the user's system, and as comments those for a baseline, which a cache keeps. A job without the baseline measures it
+ * and warns, because a baseline from the commit under test accepts any slowdown of that commit.
+ */
+function ownStepsTemplate(): string {
+  return fillTemplate('own-steps.yml', { suite: OWN_SUITE, baseline: `${OWN_FOLDER}/baseline.json` });
 }
 
 /** The text of a file in `templates`, with these values in place of each `@@name@@`. */

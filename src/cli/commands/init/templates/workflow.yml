@@ -21,14 +21,14 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 24
-      - name: Allow --world namespaces
+      - name: Allow user namespaces, for power cuts and the world namespaces
         if: runner.environment == 'github-hosted' && runner.os == 'Linux'
         run: |
           sudo sysctl -e -w kernel.apparmor_restrict_unprivileged_userns=0
           command -v nft || { sudo apt-get update && sudo apt-get install -y nftables; }
       - name: Install Faultline and the other dependencies
         run: npm ci
-@@baselineSteps@@      - name: Run the suite
+@@ownSteps@@      - name: Run the suite
         run: npx faultline run @@suite@@ --reporter text,github,junit=results/junit.xml
       - name: Run each scenario on a fresh cluster
         if: ${{ !cancelled() && env.NIGHTLY == 'true' }}

@@ -20,6 +20,17 @@ export default defineSystem({
   // Acknowledged writes are on disk, so a default run also stops all nodes at once. Remove this if your data lives only in memory.
   durable: true,
 
+  // How often idle nodes exchange messages, and the shortest and longest time until they give up on a leader. Faults last longer than that.
+  // timing: () => ({ roundMs: 100, failoverMs: [500, 1000] }),
+
+  // If your nodes elect a leader, read their role from the status, so that faults aim at the leader. With `state`, the checker finds nodes
+  // that have different data at the same index, even if no client reads it (docs/guides/raft.md).
+  // checkers: ['raft-safety'],
+  // readStatus(body) {
+  //   const { role, term, applied, hash } = Object(body);
+  //   return { role, leads: role === 'leader', epoch: term, state: { index: applied, hash } };
+  // },
+
   // Starts a node. `ports` are reserved for it. `addresses` has one address for each node, at which all others must dial it: these belong to
   // proxies, which cause the network faults.
   launch({ node, addresses, ports, dataFolder }) {

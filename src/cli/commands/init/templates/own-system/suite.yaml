@@ -3,6 +3,8 @@
 # Tests your system under faults. The second entry is a control: it has a planted bug, which must be found.
 # All keys: docs/reference/suite.md. `npx faultline list faults` shows the faults.
 name: example
+# The set of defaults. New defaults come with a new edition, which applies when you change this number.
+edition: 2
 
 # A run fails if it has a violation, or if it misses one of these limits.
 gate:
@@ -10,7 +12,8 @@ gate:
   downtime: 10s
   # A run must not be slower, be down for longer, or answer fewer operations than the runs in this file. To create it, run this suite with
   # `--repeat 5 --update-baseline`. Its values are valid for one machine only, so do not commit it.
-  baseline: baseline.json
+  # Turn it on, with its steps in the workflow, once the suite passes and your jobs run on machines of equal speed.
+  # baseline: baseline.json
 
 defaults:
   system: ./system.mjs
