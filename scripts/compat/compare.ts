@@ -41,7 +41,7 @@ export interface Comparison {
   readonly unsteady: readonly ChangedExitCode[];
 }
 
-export interface ComparedBuilds {
+interface ComparedBuilds {
   /** Without it, only the new build repeats a command. */
   readonly release?: Build;
   readonly next: Build;
@@ -50,6 +50,8 @@ export interface ComparedBuilds {
 export interface CompareOptions extends ComparedBuilds {
   /** Whether the commands are only a part of the recording. */
   readonly isPart?: boolean;
+  /** A command that took longer on the release does not run again in the newest edition. Default: all do. */
+  readonly secondRunMsMax?: number;
   /** Whether the list of differences has this one. Losing a field in a listed command does not excuse losing it in another. */
   isListed(difference: CommandDifference): boolean;
   onProgress?(done: number, total: number): void;
@@ -89,7 +91,7 @@ export async function compareCommands(recording: Recording, options: CompareOpti
 
 async function findSuspects(
   recording: Recording,
-  { next, isPart = false, isListed, onProgress }: CompareOptions,
+  { next, isPart = false, secondRunMsMax = Number.POSITIVE_INFINITY, isListed, onProgress }: CompareOptions,
   edition: number | undefined,
   concurrency: number,
 ) {
@@ -112,7 +114,7 @@ async function findSuspects(
       const group = `${isListed(difference)} ${field}`;
       fields.set(group, [...(fields.get(group) ?? []), { recorded, difference }]);
     }
-    if (!gotEdition || exitCode !== 0 || plantsBug(command)) return;
+    if (!gotEdition || exitCode !== 0 || plantsBug(command) || recorded.durationMs > secondRunMsMax) return;
     const newest = await replay(recorded, recording, next);
     if (newest.exitCode === 0) return;
     const difference = { kind: 'exit-code', command, from: 0, to: newest.exitCode, output: newest.output, inNewestEdition: true } as const;

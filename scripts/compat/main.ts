@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { Command, CommanderError } from 'commander';
 import { badUsageExitCode, exitCodes } from '../../src/core/index.ts';
 import { commandLine, type Recording } from './command.ts';
-import { type ComparedBuilds, compareCommands } from './compare.ts';
+import { type CompareOptions, compareCommands } from './compare.ts';
 import { type Difference, entryFor, readEntries } from './listed.ts';
 import { recordingOf } from './record.ts';
 import { buildRelease, CompatError, overlay, repository } from './release.ts';
@@ -15,6 +15,8 @@ import { compareTypes, typedExamplesOf } from './typed-examples.ts';
 
 /** Slower commands are searches, whose result depends on the seeds that they reach. */
 const COMMAND_MS_MAX = 60_000;
+/** The gate has no time to run slower commands of the sample in two editions. */
+const SECOND_RUN_MS_MAX = 2000;
 const PROGRESS_STEP = 200;
 
 const fixtures = join(repository, 'test/releases');
@@ -55,7 +57,7 @@ async function run(ref: string, laterRef: string | undefined, options: Options):
   if (options.sample) {
     const folder = fixturesOf(ref);
     const sample = chosen(readSample(join(folder, 'commands.json.gz')), options);
-    return compare(sample, { next: { checkout: later, tree: later } }, folder, true);
+    return compare(sample, { next: { checkout: later, tree: later }, secondRunMsMax: SECOND_RUN_MS_MAX }, folder, true);
   }
   const release = await buildRelease(ref);
   const folder = fixturesOf(release.commit);
@@ -86,7 +88,12 @@ function chosen(recording: Recording, { all, grep = '' }: Options): Recording {
   return { ...recording, commands };
 }
 
-async function compare(recording: Recording, builds: ComparedBuilds, fixturesFolder: string, isPart: boolean): Promise<number> {
+async function compare(
+  recording: Recording,
+  builds: Omit<CompareOptions, 'isListed'>,
+  fixturesFolder: string,
+  isPart: boolean,
+): Promise<number> {
   const listFile = join(fixturesFolder, 'differences.yaml');
   const entries = readEntries(listFile);
   const { release, next } = builds;
