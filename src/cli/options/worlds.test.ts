@@ -44,6 +44,12 @@ describe('the world of an entry', () => {
     expect(entries.map(({ world }) => world)).toEqual([undefined, undefined]);
   });
 
+  it('gives way to --attach', async () => {
+    const attach = write('cluster.yaml', 'name: mine', 'identity: echo mine', "nodes: { n1: '127.0.0.1:2379' }");
+    const file = suite('system: etcd', 'workload: register', 'nemesis: none', 'world: namespaces');
+    expect(await worldsOf(file, { attach })).toBe('attached');
+  });
+
   it('gives the plan that --world gives, also with the default faults', async () => {
     const lines = ['system: raft', 'workload: kv', 'seeds: 1', 'nemesis: { scenarios: true }'];
     const [byOption] = (await plan(suite(...lines), { world: 'simulated' })).runs;
