@@ -1,6 +1,6 @@
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { reportMissing } from '../nodes/test-programs.ts';
-import { findProgram } from './cluster/local/process.ts';
+import { findProgram } from './cluster/local/system-programs.ts';
 import { deadline } from './test-wait.ts';
 
 const names = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];

@@ -50,3 +50,4 @@ export {
   simPreset,
   type Trial,
 } from './sim/index.ts';
+export { tryPowerCut } from './try-power-cut.ts';

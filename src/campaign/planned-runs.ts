@@ -8,6 +8,8 @@ export interface PlannedRun {
   /** The one command that repeats the run, given its folder. */
   readonly reproduce: (dir: string | undefined) => string;
   readonly scenarioBase?: LocalRunOptions['scenarioBase'];
+  /** The user has named no faults. The run then does without its power cuts if the system cannot have them. */
+  readonly hasDefaultFaults?: boolean;
   /** What has drawn the plan. Absent for a stored plan. */
   readonly strategy?: ExploreStrategy | undefined;
 }

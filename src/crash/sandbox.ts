@@ -7,11 +7,11 @@ import { readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync 
 import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
-import { processClock } from '../cluster/local/index.ts';
+import { processClock, sandboxFilterCommand } from '../cluster/local/index.ts';
 import { toolFailed, toolPath } from '../cluster/namespaces/index.ts';
 import { Deadline, type Ms, orUndefined } from '../core/index.ts';
 import { quote } from '../report/index.ts';
-import { canMakeSystemCalls, filterCommand } from './system-calls.ts';
+import { canMakeSystemCalls } from './system-calls.ts';
 
 /** Programs store absolute paths, so every command sees its folder here. This tmpfs is private, so nothing is left behind on the host. */
 export const SANDBOX_FOLDER = '/dev/shm/faultline';
@@ -99,7 +99,8 @@ export class Sandbox {
     const namespaces = ['--net', '--ipc', '--mount', '--pid', '--fork', '--kill-child'];
     const drop = isPrivileged || process.getuid?.() === 0 ? [] : [toolPath('setpriv'), '--inh-caps=-all', '--'];
     const folders = disks.map((disk) => `${DATA_FOLDER}/${disk}`);
-    const filter = disks.length + drop.length > 0 && canMakeSystemCalls() ? filterCommand(folders, drop.length > 0, crossingsFile) : [];
+    const filter =
+      disks.length + drop.length > 0 && canMakeSystemCalls() ? sandboxFilterCommand(folders, drop.length > 0, crossingsFile) : [];
     const firstPid = isWorkload ? WORKLOAD_PIDS_FROM : CHECK_PIDS_FROM;
     const settings = [toolPath('mount'), toolPath('ip'), folder, SANDBOX_FOLDER, setsBootId ? BOOT_ID_FILE : '', `${firstPid}`];
     const shell = ['/bin/sh', '-ec', readScript('sandbox-set-up.sh'), 'sh', ...settings];

@@ -17,6 +17,7 @@ import {
   readable,
   stateUnder,
   withAllNeeded,
+  worldNamed,
 } from '../core/index.ts';
 import { adviceFor } from './advice.ts';
 import { nameOfAnomaly } from './headline.ts';
@@ -70,8 +71,12 @@ function describeZeros({ id, effect }: FaultReport, node: NodeId): string[] {
     });
 }
 
-/** What to know about a violation after a power cut of a FUSE disk, which alone lists files and names. Empty if another fault is the cause. */
-export function unseenSyncRemarks(finding: Finding | undefined, faults: readonly FaultReport[]): string[] {
+/**
+ * What to know about a violation after a power cut of a FUSE disk, which alone lists files and names. Empty if another fault is the cause,
+ * and in the world `local`, whose disks are told of all syncs.
+ */
+export function unseenSyncRemarks(finding: Finding | undefined, faults: readonly FaultReport[], { world }: Pick<Plan, 'world'>): string[] {
+  if (!worldNamed(world).privateNamespaces) return [];
   const blamed = finding?.cause?.faults ?? [];
   const isSuspect = ({ id, target, effect, beganAtMs = 0 }: FaultReport): boolean =>
     (blamed.length === 0 || blamed.includes(id)) &&

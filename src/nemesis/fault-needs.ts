@@ -73,6 +73,8 @@ export interface FaultSupport {
   readonly isEncrypted: boolean;
   /** Whether it can be known which data on a node's disk would survive a power cut, or why not. */
   readonly durable: true | string;
+  /** What would make that known, for error messages. */
+  readonly disksNeed: string;
   /** Whether its nodes can restart on another program, or why not. */
   readonly binaries: true | string;
   /** The system's own roles. */
@@ -125,6 +127,7 @@ export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, s
     clientStreams: servicesWithClients(system).some(({ clients }) => clients.transport === 'stream'),
     isEncrypted,
     durable: isSimulated || isDurable || (capabilities.separateDisks?.() ?? 'their disks are not known'),
+    disksNeed: capabilities?.disksNeed ?? '--world namespaces or root',
     binaries: isSimulated ? 'the simulation runs no binaries' : Object.hasOwn(settings, 'binary') || `"${name}" has no setting \`binary\``,
     roles: services.flatMap(({ observation }) => observation.roles ?? []),
     faults,
@@ -199,7 +202,7 @@ function partitionShape(spec: FaultSpec): string | undefined {
 
 function unmetByKind(
   step: FaultSpec,
-  { system, can, durable, binaries, leader, faults, isSimulated, onlyCuts }: FaultSupport,
+  { system, can, durable, disksNeed, binaries, leader, faults, isSimulated, onlyCuts }: FaultSupport,
 ): UnmetNeed | undefined {
   const { kind } = step;
   if (step.kind === 'restart' && step.binary !== undefined && binaries !== true)
@@ -220,7 +223,7 @@ function unmetByKind(
     return { path: ['kind'], expected: 'a fault that needs no leader', got: `"${kind}"`, why };
   }
   if (durable === true || acts?.on !== 'processes' || acts.how !== 'power-cut') return undefined;
-  const why = `power cuts of "${system}" need --world namespaces or root: ${durable}`;
+  const why = `power cuts of "${system}" need ${disksNeed}: ${durable}`;
   return { path: ['kind'], expected: 'kill', got: `"${kind}"`, why };
 }
 

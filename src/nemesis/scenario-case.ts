@@ -12,6 +12,7 @@ import {
   type ScenarioResult,
   type ScenarioState,
   testOfScenarios,
+  worldNamed,
 } from '../core/index.ts';
 import { adviceForTotalOutage, type Registration, silentConnections } from '../scenarios/index.ts';
 import type { Replicas } from './replicas.ts';
@@ -234,7 +235,7 @@ export class ScenarioCase {
       if (declared === undefined) return undefined;
       const { what, test, lack, advice } = Object(declared);
       if ([what, test, lack, advice].every((text) => typeof text === 'string'))
-        return ofWorld === undefined ? declared : withoutRemedy(declared, ofWorld);
+        return ofWorld === undefined ? declared : withAdviceOfWorld(declared, ofWorld, this.view);
       throw this.checks.unexpected('undefined, or a goal with the texts what, test, lack and advice', declared);
     });
   }
@@ -325,8 +326,9 @@ export class ScenarioCase {
   }
 }
 
-function withoutRemedy({ hasRemedy: _, ...declared }: ScenarioGoal, advice: string): ScenarioGoal {
-  return { ...declared, advice };
+/** What an attached cluster lacks has no remedy. */
+function withAdviceOfWorld({ hasRemedy, ...declared }: ScenarioGoal, advice: string, { plan }: FullScenarioView): ScenarioGoal {
+  return { ...declared, advice, ...(hasRemedy && worldNamed(plan.world).startsNodes && { hasRemedy }) };
 }
 
 export function nameOfPlace(place: ScenarioPlace): string {

@@ -3,16 +3,18 @@
  * ready and stop, nothing here uses a promise or any time except the cluster's.
  */
 
+export { diskLacks } from '../cluster/local/index.ts';
 export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from '../secrets/index.ts';
 export { buildId, packedFile } from './build-id.ts';
 export { writeBundle } from './bundle/write-bundle.ts';
 export { AssertionCheck } from './checks/assertion-check.ts';
 export { builtInChecks } from './checks/built-in-checks.ts';
 export { openCheckers, withRules } from './checks/open-checkers.ts';
+export { isLivenessFinding } from './checks/starvation.ts';
 export type { TriedStep } from './doctor/tried-step.ts';
 export { trySimulation } from './doctor/try-simulation.ts';
 export { trySystem } from './doctor/try-system.ts';
-export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
+export { type HeldNodes, type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
 export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './phases/after-crash.ts';
 export { printWarning } from './phases/print-warning.ts';
 export { attachedSystems, notAttached } from './plan/attached-system.ts';
@@ -34,6 +36,7 @@ export {
   type SystemRef,
   systemOf,
 } from './plan/expand.ts';
+export { namesPowerCuts, needsPrivateMounts, withoutPowerCuts } from './plan/power-cuts.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';
 export { scenarioNamesOf, scenariosOfAll } from './plan/scenario-names.ts';
 export { withOnlyScenario, withOnlyTurns } from './plan/scenarios.ts';

@@ -1,8 +1,8 @@
 import { performance } from 'node:perf_hooks';
 import type { AttachedCluster } from '../cluster/attached/index.ts';
 import {
-  chooseDiskMethod,
   createLocalCluster,
+  hasPrivateMounts,
   type KeptCluster,
   type LocalCluster,
   measureCpu,
@@ -10,6 +10,7 @@ import {
   readServiceCredentials,
   readVersion,
   type ServiceCredentials,
+  shellWithMounts,
   watchCpuWaits,
   watchLag,
 } from '../cluster/local/index.ts';
@@ -58,6 +59,7 @@ import { brokenResult, type RunPhasesResult } from './phases/phases-result.ts';
 import { printWarning } from './phases/print-warning.ts';
 import { drivePhases, type PhaseProgress, type RunPhases, type RunPhasesOptions } from './phases/run-phases.ts';
 import { RunSystem } from './phases/run-system.ts';
+import { diskMethodOf } from './plan/power-cuts.ts';
 import { declarationsOf } from './record/declarations.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
@@ -71,6 +73,14 @@ export interface RunProgress extends PhaseProgress {
   readonly fail: number;
   readonly info: number;
   readonly findings: number;
+}
+
+/** Nodes that keep running after their run. */
+export interface HeldNodes {
+  /** Where each node serves clients. */
+  readonly urls: readonly (readonly [NodeId, string])[];
+  /** Set if only a shell that this command opens can see their data folders. */
+  readonly shellWithDisks?: string;
 }
 
 export interface LocalRunOptions {
@@ -92,7 +102,7 @@ export interface LocalRunOptions {
   /** Environment variables for every node's process. Their values appear in nothing that the run leaves. */
   readonly environment?: NodeEnvironment;
   /** Keeps the cluster running after the final reads, until the returned promise settles. */
-  readonly keepRunning?: (cluster: LocalCluster) => Promise<void>;
+  readonly keepRunning?: (nodes: HeldNodes) => Promise<void>;
   /** Called when the run has been checked. */
   readonly askGate?: AskGate;
   /** For a run before or after a crash of all nodes: its cluster, its phases, and a receiver of its history. */
@@ -107,6 +117,8 @@ export interface LocalRunOptions {
   readonly started?: (dir: string) => unknown;
   /** Added to the note of the verdict. */
   readonly remark?: string;
+  /** Set if the power cuts were taken out of the plan. It replaces the advice on how to get them. */
+  readonly adviceOnPowerCuts?: string;
   readonly found?: (checker: string, finding: Finding) => void;
   /** Receives functions that show the progress of the run and end it, once there is progress to show. */
   readonly control?: (control: { progress(): RunProgress; interrupt(why: string): void }) => void;
@@ -318,12 +330,13 @@ class LocalRun {
       clientProgram: this.#clientProgram,
       counts: record.counts,
       decisions: this.#decisions,
+      adviceOnPowerCuts: this.#options.adviceOnPowerCuts,
       violationFound: () => this.#findings > 0,
       acceptsFailure: record.acceptsFailure.bind(record),
       stoppedLists: record.stoppedLists.bind(record),
       hold: (release) => {
         if (keepRunning === undefined || this.#local === undefined) release();
-        else keepRunning(this.#local).then(release, release);
+        else keepRunning(describeHeld(this.#local)).then(release, release);
       },
     };
     const begun = (phases: RunPhases): void => {
@@ -449,7 +462,7 @@ class LocalRun {
       forStdio: { config: plan.system.config, workload: plan.workload.name },
       machines: world.privateNamespaces ? namespaceMachines(this.#traffic(), kinds.includes('power-cut')) : undefined,
       separateClocks: kinds.includes('clock'),
-      diskMethod: chooseDiskMethod(world, system, kinds, plan.faults),
+      diskMethod: diskMethodOf({ plan, system }),
       secrets: this.#secrets.forNodes(this.#options.environment ?? {}),
     };
     return new Promise((resolve, reject) => {
@@ -464,6 +477,11 @@ class LocalRun {
 function tokensOf(credentials: ServiceCredentials): NodeEnvironment {
   const nameOf = (service: string): string => (credentials.size === 1 ? 'client token' : `client token of ${service}`);
   return Object.fromEntries([...credentials].flatMap(([service, { token }]) => (token === undefined ? [] : [[nameOf(service), token]])));
+}
+
+function describeHeld(cluster: LocalCluster): HeldNodes {
+  const urlOf = (node: NodeId): string => `${cluster.schemeOf(node)}://${cluster.hosts?.[node]}:${cluster.ports(node)?.client ?? 'down'}`;
+  return { urls: cluster.nodes.map((node) => [node, urlOf(node)]), ...(hasPrivateMounts() && { shellWithDisks: shellWithMounts() }) };
 }
 
 function variablesRemark({ system }: Plan): string[] {

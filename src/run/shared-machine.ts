@@ -1,23 +1,30 @@
 /** Runs that share a machine: a process for each, how many of them fit, and which are worth a repeat alone. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { freemem } from 'node:os';
-import { readTicksOfMachine, usableCores } from '../cluster/local/index.ts';
+import { commandWithPrivateMounts, readTicksOfMachine, usableCores } from '../cluster/local/index.ts';
 import { commandInNamespaces } from '../cluster/namespaces/index.ts';
-import { type Ms, type RunVerdict, type WorldName, worldNamed } from '../core/index.ts';
+import { type Ms, type ProgramCommand, type RunVerdict, worldNamed } from '../core/index.ts';
 import { fetchingFor } from '../images/index.ts';
 import { describeStarvation } from '../report/index.ts';
+import type { Expansion } from './plan/expand.ts';
+import { needsPrivateMounts } from './plan/power-cuts.ts';
 import { describeOthers, isBusy, isOverloaded } from './record/figures.ts';
 
 /**
- * Starts a program that can carry out a run in this world, with an IPC channel. It has a session of its own, so a Ctrl-C reaches only the
+ * Starts a program that can carry out this run, with an IPC channel. It has a session of its own, so a Ctrl-C reaches only the
  * command, which then ends its runs in order.
  */
-export function spawnHarness(program: string, world: WorldName): ChildProcess {
-  const own = { file: process.execPath, args: [...process.execArgv, program] };
-  const { file, args } = worldNamed(world).privateNamespaces ? commandInNamespaces([own.file, ...own.args]) : own;
+export function spawnHarness(program: string, expansion: Expansion): ChildProcess {
+  const { file, args } = commandOfHarness(program, expansion);
   return fetchingFor((variables) =>
     spawn(file, args, { stdio: ['ignore', 'pipe', 'pipe', 'ipc'], env: { ...process.env, ...variables }, detached: true }),
   );
+}
+
+function commandOfHarness(program: string, expansion: Expansion): ProgramCommand {
+  const own = { file: process.execPath, args: [...process.execArgv, program] };
+  if (worldNamed(expansion.plan.world).privateNamespaces) return commandInNamespaces([own.file, ...own.args]);
+  return needsPrivateMounts(expansion) ? commandWithPrivateMounts([own.file, ...own.args]) : own;
 }
 
 /** How many runs may go on at one time. */

@@ -46,7 +46,7 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const config = drawSettings(system, seed, { ...system.config, ...entry.system.config }, kept.config);
   if (nemesis.only !== undefined)
     return resolvePlan(variedPlan({ ...entry, system: { ...entry.system, config } }, seed, kept, systems, world), systems);
-  const support = faultSupport(system, world, config);
+  const support = faultSupport(system, world, config, entry);
   const nodeCount = Math.max(drawDeepNodeCount(seed, system), leastNodes(kept.faults, support));
   const nodes = kept.nodes ? entry.system.nodes : nodeNames(nodeCount);
   const variants = variantsFor(entry.system.variants, entry.system.nodes, nodes);

@@ -58,7 +58,7 @@ export function swarmPlan(
     ...(worldNamed(world).virtualTime ? boundsOf(timing, plan.load) : { coreMs: localMajorityPhaseMs(timing) }),
     ...kept.phases,
   };
-  const support = faultSupport(system, kept.isMovable ? 'local' : world, config);
+  const support = faultSupport(system, kept.isMovable ? 'local' : world, config, entry);
   const isDrawn = entry.nemesis.kind === 'random';
   const possible = isDrawn ? possibleRandomFaults(kept.faults.only, support) : [];
   const request: SwarmRequest = {
@@ -131,7 +131,7 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
     : nodeNames(
         Math.max(
           Math.min(drawNodeCount(seed), worldNamed(world).randomNodesMax, maxNodesOf(system)),
-          leastNodes(kept.faults, faultSupport(system, world)),
+          leastNodes(kept.faults, faultSupport(system, world, {}, entry)),
         ),
       );
   const config = drawSettings(system, seed, { ...system.config, ...entry.system.config }, kept.config);

@@ -268,12 +268,13 @@ function toProcesses({ simulation: _, ...plan }: Plan, systems: Systems): MovedP
 }
 
 /** By id, why a fault is not possible for processes of this system on this machine. */
-function findImpossible({ faults: steps, system: ref, world }: Plan, systems: Systems): Map<string, string> {
+function findImpossible(plan: Plan, systems: Systems): Map<string, string> {
+  const { faults: steps, system: ref, world } = plan;
   const impossible = new Map<string, string>();
   const system = findSystem(systems, ref);
   // An unknown system is reported when the plan is resolved.
   if (system === undefined) return impossible;
-  const support = faultSupport(system, world, ref.config);
+  const support = faultSupport(system, world, ref.config, plan);
   for (const step of steps) {
     const unmet = unmetNeed(step, support);
     if (unmet !== undefined) impossible.set(step.id, unmet.why);

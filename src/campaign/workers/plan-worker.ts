@@ -1,22 +1,41 @@
-/** Workers that carry out one plan at a time and write its folder: in this process, or with several jobs in a worker process. */
-import { defined, FaultlineError, type Finding, type GatedEntry, type Ms, type RunVerdict, worldNamed } from '../../core/index.ts';
+/**
+ * Workers that carry out one plan at a time and write its folder: in this process, or in a worker process if there are several jobs
+ * or the run needs private mounts.
+ */
+import { basename } from 'node:path';
+import {
+  defined,
+  FaultlineError,
+  type Finding,
+  type GatedEntry,
+  type Ms,
+  type Plan,
+  type RunVerdict,
+  worldNamed,
+} from '../../core/index.ts';
 import {
   buildVerdict,
+  type Expansion,
   inNewTask,
   type JobLimit,
   type LocalRunOptions,
+  namesPowerCuts,
+  needsPrivateMounts,
   printWarning,
   type RunProgress,
   runLocally,
   Secrets,
   simulateRun,
   summarize,
+  withoutPowerCuts,
 } from '../../run/index.ts';
+import { removeRuns } from '../../store/index.ts';
 import type { RunResult } from '../campaign-result.ts';
 import { Gate } from '../gate/index.ts';
 import { type PlannedRuns, type RunPosition, runPosition } from '../planned-runs.ts';
+import { isWrongAnswer, whyPlainDisks } from './plain-disks.ts';
 import { openPool, type Pool } from './pool.ts';
-import { runInProcess } from './process.ts';
+import { runInProcess, type WorkerEvents } from './process.ts';
 
 export interface PlanPoolOptions {
   readonly runs: PlannedRuns;
@@ -41,8 +60,10 @@ export interface RunObserver {
   /** The folder of a simulated run is unknown until the run has ended. */
   started?(run: RunPosition, dir: string | undefined): void;
   found?(run: RunPosition, checker: string, finding: Finding): void;
-  /** May come before `started`. A run in a worker process has no `progress`. */
-  running?(run: RunPosition, progress?: () => RunProgress): void;
+  /** May come before `started`. */
+  running?(run: RunPosition, progress: () => RunProgress | undefined): void;
+  /** The run starts again, on plain disks. `why` is a clause. */
+  leftFuseDisks?(run: RunPosition, why: string): void;
 }
 
 export interface Attempt {
@@ -58,11 +79,21 @@ const LOOK_MS: Ms = 250;
 /** A simulation of up to this length has its verdict within seconds, so its findings are not announced before. */
 const SHORT_SIMULATION_MS: Ms = 120_000;
 
+const ADVICE_ON_PLAIN_DISKS = 'Power cuts need FUSE disks, and the note says why this run has none';
+
 /** A run that goes on. Only one in a worker process has its folder here, and whether its load has begun. */
 interface ActiveRun extends Attempt {
   readonly signal: AbortSignal;
-  dir?: string;
+  dir?: string | undefined;
   isLoaded?: boolean;
+}
+
+/** One try of a run. A run has a second one only if it leaves its FUSE disks. */
+interface Try extends Pick<LocalRunOptions, 'remark' | 'adviceOnPowerCuts'> {
+  readonly expansion: Expansion;
+  readonly position: RunPosition;
+  found(checker: string, finding: Finding): void;
+  readonly uncaught: ReportUncaught;
 }
 
 /** A module threw in a worker process, outside of its run. */
@@ -91,31 +122,82 @@ export function openPlanPool(options: PlanPoolOptions, uncaught: ReportUncaught)
 }
 
 async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: ReportUncaught): Promise<RunVerdict> {
-  const { runs, root, stopOnViolation, keepsLatest, keepRunning, observer, environment, jobs } = options;
-  const { index, remark, signal } = run;
-  const { expansion, reproduce, scenarioBase } = runs.at(index);
+  const { runs, observer } = options;
+  const { expansion, hasDefaultFaults } = runs.at(run.index);
   const { plan } = expansion;
-  const position = runPosition(runs, index);
-  const gated = options.gated?.filter(({ name }) => name === plan.name) ?? [];
-  const askGate: LocalRunOptions['askGate'] = (summary) => new Gate(gated).judgeAlone(summary);
-  const expectsViolation = gated.some(({ expect }) => expect !== undefined);
+  const position = runPosition(runs, run.index);
   const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
-  if (!worldNamed(plan.world).realProcesses) {
-    observer.started?.(position, undefined);
-    const simulation = {
-      expansion,
-      root,
-      reproduce,
-      scenarioBase,
-      askGate,
-      warn: printWarning,
-      endsLoadOnViolation: stopOnViolation && !expectsViolation,
-      found: plan.phases.safetyMs > SHORT_SIMULATION_MS ? found : undefined,
-    };
-    return await inNewTask(expansion.system, () => simulateRun(simulation).verdict);
-  }
-  const common = { root, stopOnViolation, expectsViolation, ...defined({ environment, keepsLatest, remark, scenarioBase }) };
-  const running = (interrupt: (why: string) => void, progress?: () => RunProgress): void => {
+  const current = { expansion, position, found, uncaught, ...defined({ remark: run.remark }) };
+  if (!worldNamed(plan.world).realProcesses) return await simulate(run, current, options);
+  const hasUnaskedPowerCuts = plan.isShrunk !== true && (hasDefaultFaults === true || !namesPowerCuts(plan));
+  const carry = hasUnaskedPowerCuts && needsPrivateMounts(expansion) ? runOnFuseOrPlainDisks : runOnProcesses;
+  return await carry(run, current, options);
+}
+
+async function simulate(run: ActiveRun, { expansion, position, found }: Try, options: PlanPoolOptions): Promise<RunVerdict> {
+  const { runs, root, stopOnViolation, observer } = options;
+  const { reproduce, scenarioBase } = runs.at(run.index);
+  const { askGate, expectsViolation } = gateOf(expansion.plan, options);
+  observer.started?.(position, undefined);
+  const simulation = {
+    expansion,
+    root,
+    reproduce,
+    scenarioBase,
+    askGate,
+    warn: printWarning,
+    endsLoadOnViolation: stopOnViolation && !expectsViolation,
+    found: expansion.plan.phases.safetyMs > SHORT_SIMULATION_MS ? found : undefined,
+  };
+  return await inNewTask(expansion.system, () => simulateRun(simulation).verdict);
+}
+
+/** See `plain-disks.ts`. The folder of a first try is kept only if it has a finding. */
+async function runOnFuseOrPlainDisks(run: ActiveRun, first: Try, options: PlanPoolOptions): Promise<RunVerdict> {
+  const { expansion, position, found } = first;
+  const { plan } = expansion;
+  const foundIfCertain: Try['found'] = (checker, finding) => {
+    if (isWrongAnswer(checker, finding, plan)) found(checker, finding);
+  };
+  const verdict = await runOnProcesses(run, { ...first, found: foundIfCertain }, options).catch((error: unknown) => {
+    if (run.signal.aborted) throw error;
+    return brokenVerdict(run, options, error);
+  });
+  const why = run.signal.aborted || isRepeatedAlone(verdict, run, options) ? undefined : whyPlainDisks(verdict, plan);
+  if (why === undefined) return verdict;
+
+  const { dir, outcome } = verdict;
+  if (dir !== undefined && outcome !== 'violation') removeRuns(options.root, [dir]);
+  const where = dir !== undefined && outcome === 'violation' ? ` (${basename(dir)})` : '';
+  options.observer.leftFuseDisks?.(position, why);
+  run.dir = undefined;
+  run.isLoaded = false;
+  const plain = { ...expansion, plan: withoutPowerCuts(plan) };
+  const remark = [first.remark ?? [], `ran on plain disks, without power cuts, because ${why}${where}`].flat().join('\n');
+  const second = {
+    ...first,
+    expansion: plain,
+    position: { ...position, plan: plain.plan },
+    remark,
+    adviceOnPowerCuts: ADVICE_ON_PLAIN_DISKS,
+  };
+  return await runOnProcesses(run, second, options);
+}
+
+/** The campaign gives a run that other jobs have starved another try, with its power cuts. */
+function isRepeatedAlone({ outcome, reason, starvation }: RunVerdict, { remark }: ActiveRun, { jobs }: PlanPoolOptions): boolean {
+  return jobs !== undefined && remark === undefined && outcome === 'inconclusive' && reason === undefined && starvation !== undefined;
+}
+
+async function runOnProcesses(run: ActiveRun, current: Try, options: PlanPoolOptions): Promise<RunVerdict> {
+  const { runs, root, stopOnViolation, keepsLatest, keepRunning, observer, environment, jobs } = options;
+  const { expansion, position, found, uncaught, remark, adviceOnPowerCuts } = current;
+  const { index, signal } = run;
+  const { reproduce, scenarioBase } = runs.at(index);
+  const { gated, askGate, expectsViolation } = gateOf(expansion.plan, options);
+  const optional = defined({ environment, keepsLatest, remark, adviceOnPowerCuts, scenarioBase });
+  const common = { root, stopOnViolation, expectsViolation, ...optional };
+  const running = (interrupt: (why: string) => void, progress: () => RunProgress | undefined): void => {
     signal.onabort = () => interrupt(String(signal.reason));
     observer.running?.(position, progress);
     // The signal may have come while the run was being prepared.
@@ -124,11 +206,11 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
   // A run whose nodes are kept running has finished, so a signal does not interrupt it.
   const hold: LocalRunOptions['keepRunning'] =
     keepRunning &&
-    ((cluster) => {
+    ((nodes) => {
       signal.onabort = null;
-      return keepRunning(cluster);
+      return keepRunning(nodes);
     });
-  if (jobs === undefined)
+  if (jobs === undefined && !needsPrivateMounts(expansion))
     return await runLocally({
       ...expansion,
       ...common,
@@ -139,10 +221,10 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
       started: (dir) => observer.started?.(position, dir),
       control: ({ interrupt, progress }) => running(interrupt, progress),
     });
-  const job = { ...common, plan, gated };
-  return await runInProcess(job, {
+  const events: WorkerEvents = {
     found,
     uncaught,
+    keepRunning: hold,
     spawned: running,
     started(dir) {
       run.dir = dir;
@@ -152,13 +234,26 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
     loaded() {
       run.isLoaded = true;
     },
-  });
+  };
+  return await runInProcess(expansion, { ...common, gated }, events);
+}
+
+/** What the suite requires of the plan's entry. */
+function gateOf(plan: Plan, options: PlanPoolOptions) {
+  const gated = options.gated?.filter(({ name }) => name === plan.name) ?? [];
+  const askGate: LocalRunOptions['askGate'] = (summary) => new Gate(gated).judgeAlone(summary);
+  return { gated, askGate, expectsViolation: gated.some(({ expect }) => expect !== undefined) };
 }
 
 /** The run could not begin, or its worker process has ended early. The folder of the latter stays as it is, for `check`. */
-function brokenResult({ index, dir }: ActiveRun, { runs, environment = {} }: PlanPoolOptions, error: unknown): RunResult {
+function brokenResult(run: ActiveRun, options: PlanPoolOptions, error: unknown): RunResult {
+  const verdict = brokenVerdict(run, options, error);
+  return run.dir === undefined ? { ...verdictToRunResult(verdict), startError: error } : verdictToRunResult({ ...verdict, noReport: true });
+}
+
+function brokenVerdict({ index, dir }: ActiveRun, { runs, environment = {} }: PlanPoolOptions, error: unknown): RunVerdict {
   const { expansion, reproduce } = runs.at(index);
-  const verdict = buildVerdict({
+  return buildVerdict({
     plan: expansion.plan,
     ...defined({ dir }),
     startedAt: new Date(),
@@ -173,7 +268,6 @@ function brokenResult({ index, dir }: ActiveRun, { runs, environment = {} }: Pla
       new Secrets(environment).mask(error instanceof Error ? error.message : String(error)),
     ),
   });
-  return dir === undefined ? { ...verdictToRunResult(verdict), startError: error } : verdictToRunResult({ ...verdict, noReport: true });
 }
 
 function verdictToRunResult(verdict: RunVerdict): RunResult {

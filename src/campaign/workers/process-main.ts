@@ -1,14 +1,17 @@
 /** The program of a worker process: receives one plan, runs it, sends the verdict, and ends. See `process.ts`. */
 import { Worker } from 'node:worker_threads';
-import { exitCodes, FaultlineError, isJsonObject, type RunVerdict, toError } from '../../core/index.ts';
-import { catchingUncaught, openSystems, resolvePlan, runLocally, Secrets } from '../../run/index.ts';
+import { exitCodes, FaultlineError, isJsonObject, type Ms, type RunVerdict, toError } from '../../core/index.ts';
+import { catchingUncaught, type HeldNodes, openSystems, resolvePlan, runLocally, Secrets } from '../../run/index.ts';
 import { Gate } from '../gate/index.ts';
 import type { FromWorker, ToWorker, WorkerJob } from './process.ts';
+
+const PROGRESS_MS: Ms = 200;
 
 let secrets = new Secrets({});
 let whyInterrupted: string | undefined;
 let interruptRun: ((why: string) => void) | undefined;
 let receiveCommand = (_: string): void => {};
+let releaseNodes = (): void => {};
 
 // Without the command, nothing waits for the verdict. The guard removes the nodes.
 process.on('disconnect', leave);
@@ -22,10 +25,11 @@ process.on('uncaughtException', fail);
 process.on('message', (message: ToWorker) => {
   if (message.kind === 'run') carryOut(message.job).then((verdict) => send({ kind: 'ended', verdict }, leave), fail);
   else if (message.kind === 'reproduce') receiveCommand(message.command);
+  else if (message.kind === 'release') releaseNodes();
   else if (message.kind === 'interrupt') interrupt(message.why);
 });
 
-async function carryOut({ gated, ...job }: WorkerJob): Promise<RunVerdict> {
+async function carryOut({ gated, holdsNodes, ...job }: WorkerJob): Promise<RunVerdict> {
   secrets = new Secrets(job.environment ?? {});
   const { name, from } = job.plan.system;
   const modules = from === undefined ? [] : [from];
@@ -51,12 +55,21 @@ async function carryOut({ gated, ...job }: WorkerJob): Promise<RunVerdict> {
         if (by === 'nemesis' && f === 'phase' && isJsonObject(value) && value['name'] === 'safety') send({ kind: 'loaded' });
       },
       found: (checker, finding) => send({ kind: 'found', checker, finding }),
+      ...(holdsNodes && { keepRunning }),
       control(control) {
+        setInterval(() => send({ kind: 'progress', progress: control.progress() }), PROGRESS_MS).unref();
         interruptRun = control.interrupt;
         if (whyInterrupted !== undefined) interruptRun(whyInterrupted);
       },
     });
   return await catchingUncaught(modules, (error) => send({ kind: 'uncaught', ...describe(error) }), run);
+}
+
+function keepRunning(nodes: HeldNodes): Promise<void> {
+  send({ kind: 'held', nodes });
+  return new Promise((resolve) => {
+    releaseNodes = resolve;
+  });
 }
 
 function interrupt(why: string): void {

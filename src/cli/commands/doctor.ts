@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { localCapabilities, realCapabilities } from '../../cluster/local/index.ts';
+import { realCapabilities } from '../../cluster/local/index.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import {
   badInput,
@@ -10,6 +10,7 @@ import {
   faultKinds,
   fixedNodesOf,
   maxNodesOf,
+  newestEdition,
   orUndefined,
   startedWorldNames,
   type WorldName,
@@ -69,7 +70,13 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
     { parsePositiveDuration, sameArguments, subjectWithoutPlans, chooseCampaignWorld },
     { expandEntry, systemOf, trySimulation, trySystem },
     { chosenWorld },
-  ] = await Promise.all([import('../options/subject.ts'), import('../../run/index.ts'), import('../options/attach.ts')]);
+    { tryPowerCut },
+  ] = await Promise.all([
+    import('../options/subject.ts'),
+    import('../../run/index.ts'),
+    import('../options/attach.ts'),
+    import('../../campaign/index.ts'),
+  ]);
   const chosen = chosenWorld(flags);
   const readyTimeoutMs = flags.readyTimeout === undefined ? undefined : parsePositiveDuration(flags.readyTimeout, '--ready-timeout');
   const subjectFlags = (nodes: number | undefined) => ({ bug: [], ...defined({ system, workload, nodes, binary, attach }) });
@@ -92,7 +99,10 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
     hasFinding ||= step.isFinding === true;
     printStep(step);
   };
-  const works = await trySystem(expandEntry(entry, 1, systems, world), tried, logFolder);
+  const expansion = expandEntry(entry, 1, systems, world);
+  const works = await trySystem(expansion, tried, logFolder);
+  const powerCut = works ? await tryPowerCut(expansion) : undefined;
+  if (powerCut !== undefined) tried(powerCut);
   const simulated = sameArguments(suite, { bug: [], ...defined({ system, workload }) }, []);
   if (works && entry.system.from !== undefined && attach === undefined)
     printSimulation(simulated, await trySimulation(entry, systems, world));
@@ -121,7 +131,7 @@ function printSimulation(args: string, obstacle: string | undefined): void {
 }
 
 function showMachine(): void {
-  const capabilities = localCapabilities();
+  const capabilities = realCapabilities({ privateNamespaces: false }, { edition: newestEdition });
   const checks: [string, true | string][] = [
     [`node ${process.versions.node}`, nodeIsNewEnough() || 'Node 20.19 or newer is needed'],
     [`platform ${process.platform}`, process.platform === 'linux' || 'some faults need Linux'],

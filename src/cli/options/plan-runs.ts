@@ -143,6 +143,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     expansion: isStored(job.entry) ? job.entry.expand() : expand(job),
     reproduce: reproducer(paths, { ...narrowedTo(job.entry, flags), ...defined({ explore: job.explore }) }, isSingle, job, world),
     scenarioBase: scenarioBaseCommand(paths, flags, subject.entries, job, world),
+    hasDefaultFaults: job.entry.open?.includes('faults') === true,
     strategy: isStored(job.entry) ? undefined : strategyOfJob(job, flags, world),
   });
   const { grep, grepInvert, seed: seeds, repeat } = flags;

@@ -406,7 +406,8 @@ export function requirePossibleFaults(
 function requirePossiblePlan(plan: Plan, text: string, file: string, systems: Systems, world: WorldName | undefined): void {
   const system = findSystem(systems, plan.system);
   if (system === undefined) return;
-  const support = faultSupport(system, world === undefined || worldNamed(world).realProcesses ? plan.world : world, plan.system.config);
+  const ofFaults = world === undefined || worldNamed(world).realProcesses ? plan.world : world;
+  const support = faultSupport(system, ofFaults, plan.system.config, plan);
   const found = plan.faults.flatMap((step, fault) => {
     const unmet = unmetNeed(step, support);
     return unmet === undefined ? [] : [problemOf(unmet, fault)];

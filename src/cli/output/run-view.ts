@@ -1,6 +1,5 @@
 import { relative } from 'node:path';
 import type { CampaignObserver, ExploreStrategy, LeftBehind } from '../../campaign/index.ts';
-import type { LocalCluster } from '../../cluster/local/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
 import type { Ms, Plan } from '../../core/index.ts';
 import { defined, getOrInsert, worldNamed } from '../../core/index.ts';
@@ -17,14 +16,14 @@ import {
   scenarioLineFormat,
   type TerminalOptions,
 } from '../../report/index.ts';
-import { type RunProgress, recordedEpochName, summarize } from '../../run/index.ts';
+import { type HeldNodes, type RunProgress, recordedEpochName, summarize } from '../../run/index.ts';
 import { canFold, escapeForLog, folded, withRelativeDir } from './job-log.ts';
 import type { Progress } from './progress.ts';
 import { terminalStyle } from './terminal-style.ts';
 
 export interface RunView {
   readonly observer: CampaignObserver;
-  readonly keepRunning: (cluster: LocalCluster) => Promise<void>;
+  readonly keepRunning: (nodes: HeldNodes) => Promise<void>;
   /** All runs with their details, for a file. */
   verdictTexts(): string;
 }
@@ -56,7 +55,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   const isQuiet = (plan: Plan): boolean => isTestCase(plan) && plans.length > 1 && options.verbose !== true;
   const openedAt = Date.now();
   /** The runs that go on, by their number. */
-  const running = new Map<number, (() => RunProgress) | undefined>();
+  const running = new Map<number, () => RunProgress | undefined>();
   /** The rules of the findings so far, by the number of their run. */
   const foundRules = new Map<number, Set<string>>();
   let total: number | undefined;
@@ -132,6 +131,8 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         rules.add(rule);
       },
       running: ({ number }, state) => running.set(number, state),
+      leftFuseDisks: ({ plan }, why) =>
+        progress.print(`${plan.name} seed ${plan.seed} starts again on plain disks, because ${readable(why)}`),
       starved({ plan, number }, _, how) {
         running.delete(number);
         progress.print(`${plan.name} seed ${plan.seed} was starved, and will be repeated alone: ${how}`);
@@ -149,12 +150,12 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
       },
       failed: (message) => progress.print(`faultline: ${message}`),
     },
-    keepRunning: (cluster) =>
+    keepRunning: ({ urls, shellWithDisks }) =>
       new Promise((resolve) => {
         progress.signal.addEventListener('abort', () => resolve());
         progress.print('the run has finished; its nodes keep running until Ctrl-C:');
-        for (const node of cluster.nodes)
-          progress.print(`  ${node}  ${cluster.schemeOf(node)}://${cluster.hosts?.[node]}:${cluster.ports(node)?.client ?? 'down'}`);
+        for (const [node, url] of urls) progress.print(`  ${node}  ${url}`);
+        if (shellWithDisks !== undefined) progress.print(`their disks are private mounts; this opens a shell with them: ${shellWithDisks}`);
         if (isInNamespaces()) progress.print(`they are in a private network; this opens a shell in it: ${shellInNamespaces()}`);
         if (progress.signal.aborted) resolve();
       }),

@@ -6,6 +6,9 @@ import type { VolumeCall } from './calls.ts';
 import type { RecordedCall } from './recording.ts';
 import type { NodeChange, Watch, WatchEvent } from './watches.ts';
 
+/** The name of the disks' process, by which a filter of system calls knows it. Linux keeps 15 characters. */
+export const SERVER_NAME = 'faultline-disks';
+
 export interface DiskSettings {
   readonly seed: number;
   readonly fileSystem?: System['fileSystem'] | undefined;
@@ -55,4 +58,9 @@ export type DiskEvent = WatchEvent | { readonly event: 'overflow' | 'output-lost
  */
 export function effectsFileIn(storage: string): string {
   return join(storage, 'effects.json');
+}
+
+/** The file that describes the first call that has failed on a disk, and works on a plain one. It too is written before the program's error. */
+export function lackFileIn(storage: string): string {
+  return join(storage, 'lack.txt');
 }

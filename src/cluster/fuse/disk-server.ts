@@ -12,7 +12,15 @@ import {
 } from '../../core/index.ts';
 import type { NodeLoss } from '../capabilities.ts';
 import type { VolumeCall } from './calls.ts';
-import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, type DiskSettings, effectsFileIn } from './commands.ts';
+import {
+  type AnswerMessage,
+  type CommandMessage,
+  type DiskCommand,
+  type DiskEvent,
+  type DiskSettings,
+  effectsFileIn,
+  lackFileIn,
+} from './commands.ts';
 import type { DiskEffects } from './faulty-disk.ts';
 import type { RecordedCall } from './recording.ts';
 import type { NodeChange, Watch } from './watches.ts';
@@ -180,6 +188,13 @@ export class DiskServer {
   /** Whether a fault has made a call fail since the node's start. */
   hasFailed(node: NodeId): boolean {
     return this.#effectsOf(node).failureCount > (this.#earlierFailures.get(node) ?? 0);
+  }
+
+  /** The first call that has failed on the node's disk and works on a plain one, as a clause. */
+  lackOf(node: NodeId): string | undefined {
+    const storage = this.#storages.get(node);
+    if (storage === undefined || !existsSync(lackFileIn(storage))) return undefined;
+    return readFileSync(lackFileIn(storage), 'utf8') || undefined;
   }
 
   /** Ends the process. Every call on its disks then fails at once. */

@@ -3,11 +3,11 @@
  * and can undo what a power cut would lose. The caller must have a mount namespace of its own, and the capability to mount in it.
  */
 export { applyCall, type VolumeCall } from './calls.ts';
-export type { DiskEvent, DiskSettings } from './commands.ts';
+export { type DiskEvent, type DiskSettings, SERVER_NAME } from './commands.ts';
 export { DiskServer } from './disk-server.ts';
 export type { Inode } from './inode.ts';
-export { canMountFuse } from './mount.ts';
+export { canMountFuse, MOUNT_SOURCE } from './mount.ts';
 export { RECORDED_BYTES_MAX, RECORDED_OPERATIONS_MAX, type RecordedCall } from './recording.ts';
 export { SECTOR_BYTES, Volume } from './volume.ts';
 export type { NodeChange, Watch } from './watches.ts';
-export { SYNC_XATTR_PREFIX } from './xattrs.ts';
+export { XATTR_PREFIX } from './xattrs.ts';

@@ -26,14 +26,17 @@ export class Refusal {
     | 'ENOTSUP'
     | 'ERANGE'
     | 'ESTALE';
+  /** Set if a plain disk would carry out the request: what was asked. */
+  readonly lack: string | undefined;
 
-  constructor(code: Refusal['code']) {
+  constructor(code: Refusal['code'], lack?: string) {
     this.code = code;
+    this.lack = lack;
   }
 }
 
-export function refuse(code: Refusal['code']): never {
-  throw new Refusal(code);
+export function refuse(code: Refusal['code'], lack?: string): never {
+  throw new Refusal(code, lack);
 }
 
 /** A file of any type. Names are strings with one character for each byte (latin1), because they need not be UTF-8. */

@@ -5,6 +5,8 @@ import { endianness, tmpdir } from 'node:os';
 import { messageOf } from '../../core/index.ts';
 
 const DEVICE = '/dev/fuse';
+/** How /proc/self/mountinfo names a disk. */
+export const MOUNT_SOURCE = 'faultline';
 const MOUNT_MAX_MS = 30_000;
 
 /** The result of `tryToMount`: privileges do not change while this process lives. */
@@ -45,7 +47,7 @@ function tryToMount(): true | string {
 /** The device is the command's descriptor 3. `allow_other` admits the other users of the namespace, for nodes with a `user`. */
 function mountCommand(folder: string): string[] {
   const options = `fd=3,rootmode=40000,user_id=${process.getuid?.()},group_id=${process.getgid?.()},allow_other,default_permissions,noatime`;
-  return ['mount', '--internal-only', '--no-mtab', '--no-canonicalize', '-t', 'fuse', '-o', options, 'faultline', folder];
+  return ['mount', '--internal-only', '--no-mtab', '--no-canonicalize', '-t', 'fuse', '-o', options, MOUNT_SOURCE, folder];
 }
 
 function tryMountCommand([file = '', ...args]: readonly string[], device: number | 'ignore'): string | undefined {

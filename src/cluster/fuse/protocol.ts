@@ -33,6 +33,7 @@ export const opcodes = {
   create: 35,
   interrupt: 36,
   destroy: 38,
+  ioctl: 39,
   batchForget: 42,
   fallocate: 43,
   rename2: 45,

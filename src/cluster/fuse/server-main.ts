@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { renameSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { type Ms, messageOf, type NodeId } from '../../core/index.ts';
 import { applyCall } from './calls.ts';
-import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, effectsFileIn } from './commands.ts';
+import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, effectsFileIn, SERVER_NAME } from './commands.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { mountFuse } from './mount.ts';
 import { Quiescence } from './quiescence.ts';
@@ -27,6 +27,7 @@ const watches: ArmedWatches = new Map();
 let recording: Recording | undefined;
 let answered = Promise.resolve();
 
+writeFileSync('/proc/self/comm', SERVER_NAME);
 process.on('disconnect', end);
 process.on('uncaughtException', (error) => {
   try {

@@ -2,13 +2,14 @@
  * Answers the kernel's requests for one mounted disk. The kernel turns `msync` and each write with `O_SYNC` or `O_DSYNC` into writes and an
  * fsync, and sends the dirty pages of a shared mapping at the latest when the mapping ends. Such an fsync does not name its range.
  */
-import { constants, read, statfsSync, writev, writevSync } from 'node:fs';
+import { constants, read, statfsSync, writeFileSync, writev, writevSync } from 'node:fs';
 import { constants as system } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type FileOperation, getOrInsert, type Ms } from '../../core/index.ts';
 import { BLOCK_BYTES, Blocks, type DiskError, needsBlock, pagesOf, type Range } from '../disk-model/index.ts';
 import { applyCall, classifyVolumeCall, type Name, type VolumeCall } from './calls.ts';
+import { lackFileIn } from './commands.ts';
 import type { FaultyDisk } from './faulty-disk.ts';
 import { type Attributes, type Inode, Refusal, refuse } from './inode.ts';
 import { NodeIds } from './node-ids.ts';
@@ -34,7 +35,7 @@ import {
 import type { Quiescence } from './quiescence.ts';
 import { INODES_MAX, NAME_BYTES_MAX, type Volume } from './volume.ts';
 import type { WatchedDisk } from './watches.ts';
-import { changeXattrs, readXattrs, SYNC_XATTR_PREFIX } from './xattrs.ts';
+import { changeXattrs, readXattrs, valueToSet, XATTR_PREFIX } from './xattrs.ts';
 
 const { S_IFDIR, S_IFLNK, O_DIRECT, O_DSYNC } = constants;
 const setFlags = { mode: 1, uid: 2, gid: 4, size: 8, accessed: 16, modified: 32 } as const;
@@ -43,6 +44,8 @@ const allocateFlags = { keepSize: 1, punchHole: 2, zeroRange: 16 } as const;
 /** The write comes from the page cache: a program has changed a shared mapping. */
 const WRITE_FROM_CACHE = 1;
 const SYNC_DATA_ONLY = 1;
+/** The second byte of the `ioctl` commands of file systems, like FS_IOC_SETFLAGS. Others, as for terminals, fail on any disk. */
+const FILE_SYSTEM_IOCTL = 0x66;
 /** How long the reply to a failed write waits for the kernel to drop a page that the writer may have locked. */
 const LOCKED_PAGE_MS: Ms = 250;
 
@@ -82,6 +85,7 @@ export class Session {
   #drops: Promise<unknown> = Promise.resolve();
   /** The pages that the kernel has read, and may have in its cache. */
   #readPages = new WeakMap<Inode, Blocks>();
+  #hasLacked = false;
 
   /** `device`: the descriptor of /dev/fuse that was mounted. */
   constructor(device: number, volume: Volume, disk: FaultyDisk, storage: string, watchers: Watchers) {
@@ -139,8 +143,14 @@ export class Session {
     } catch (error) {
       if (error === held) return void this.#held.push(Buffer.from(bytes));
       if (!(error instanceof Refusal)) throw error;
+      if (error.lack !== undefined) this.#noteLack(`${error.lack} is not supported`);
       this.#send(encodeReply(request.unique, -system.errno[error.code], []));
     }
+  }
+
+  #noteLack(description: string): void {
+    if (!this.#hasLacked) writeFileSync(lackFileIn(this.#storage), description);
+    this.#hasLacked = true;
   }
 
   #send(message: readonly Uint8Array[]): void {
@@ -241,6 +251,10 @@ export class Session {
       case opcodes.removexattr:
         this.#changeXattr(inode, request);
         return [];
+      case opcodes.ioctl: {
+        const command = request.u32(12);
+        return refuse('ENOSYS', ((command >> 8) & 0xff) === FILE_SYSTEM_IOCTL ? `the ioctl 0x${command.toString(16)}` : undefined);
+      }
       default:
         // The kernel does not ask again. It does the work itself, as for `lseek` and `copy_file_range`.
         return refuse('ENOSYS');
@@ -278,8 +292,10 @@ export class Session {
 
   #changeXattr(inode: Inode, request: Request): void {
     const [removed] = request.opcode === opcodes.removexattr ? request.names(0) : [];
-    if (removed === `${SYNC_XATTR_PREFIX}sync`) this.#syncAll({ type: 'sync', inode: inode.number });
-    else if (removed === `${SYNC_XATTR_PREFIX}syncfs`) this.#syncAll({ type: 'syncfs', inode: inode.number });
+    const [set] = request.opcode === opcodes.setxattr ? request.names(8) : [];
+    if (set === `${XATTR_PREFIX}lack`) this.#noteLack(valueToSet(request, set).toString());
+    else if (removed === `${XATTR_PREFIX}sync`) this.#syncAll({ type: 'sync', inode: inode.number });
+    else if (removed === `${XATTR_PREFIX}syncfs`) this.#syncAll({ type: 'syncfs', inode: inode.number });
     else this.#apply({ type: 'attributes', inode: inode.number, attributes: { xattrs: changeXattrs(inode, request) } });
   }
 
@@ -408,7 +424,7 @@ export class Session {
     const from = request.u64(8);
     const to = from + request.u64(16);
     const flags = request.u32(24);
-    if ((flags & ~(keepSize | punchHole | zeroRange)) !== 0) refuse('ENOTSUP');
+    if ((flags & ~(keepSize | punchHole | zeroRange)) !== 0) refuse('ENOTSUP', `fallocate with the mode ${flags}`);
     const frees = (flags & punchHole) !== 0;
     if (!frees && inode.file.roomAt(from, to - from) < to - from && this.#disk.deniesSpace()) refuse('ENOSPC');
     const how = { clears: frees || (flags & zeroRange) !== 0, frees, extend: (flags & keepSize) === 0 };

@@ -39,6 +39,7 @@ const CHANGE_BYTES = 256;
 export const INODES_MAX = 100_000;
 export const NAME_BYTES_MAX = 255;
 const FILE_BYTES_MAX = 2 ** 40;
+const TOO_LONG = 'making a file longer than 1 TiB';
 /** How many files, and how many changes of names, the result of a power cut lists. */
 const LISTED_MAX = 20;
 
@@ -195,7 +196,7 @@ export class Volume {
 
   /** The caller holds the file, or gives it a name. */
   createUnnamed(mode: number, owner: Owner): Inode {
-    if (this.#inodes.size >= INODES_MAX) refuse('ENOSPC');
+    if (this.#inodes.size >= INODES_MAX) refuse('ENOSPC', `creating more than ${INODES_MAX} files`);
     return this.#newInode(mode, owner);
   }
 
@@ -233,14 +234,14 @@ export class Volume {
 
   /** `isDirect`: with `O_DIRECT`. */
   write(inode: Inode, offset: number, bytes: Uint8Array, isDirect = false): void {
-    if (offset + bytes.length > FILE_BYTES_MAX) refuse('EFBIG');
+    if (offset + bytes.length > FILE_BYTES_MAX) refuse('EFBIG', TOO_LONG);
     if (this.#ext4 === undefined) inode.file.write(offset, bytes);
     else this.#ext4.write(inode.file, () => inode.file.write(offset, bytes), isDirect ? [offset, offset + bytes.length] : undefined);
     this.#changed(inode);
   }
 
   resize(inode: Inode, length: number): void {
-    if (length > FILE_BYTES_MAX) refuse('EFBIG');
+    if (length > FILE_BYTES_MAX) refuse('EFBIG', TOO_LONG);
     const { file } = inode;
     this.#changeBlocks(inode, () => (file.length - length > this.#limits.fileBytes ? file.truncate(length) : file.resize(length)));
     inode.cachedLength = 0;
@@ -248,7 +249,7 @@ export class Volume {
 
   /** `fallocate`: gives a range space on the disk, or takes it away. */
   allocate(inode: Inode, from: number, to: number, { clears, frees, extend }: Allocation): void {
-    if (!frees && to > FILE_BYTES_MAX) refuse('EFBIG');
+    if (!frees && to > FILE_BYTES_MAX) refuse('EFBIG', TOO_LONG);
     const { file } = inode;
     this.#changeBlocks(inode, () => {
       const end = clears ? Math.min(to, file.length) : from;

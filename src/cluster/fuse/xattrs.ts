@@ -2,8 +2,11 @@
 import { type Inode, refuse } from './inode.ts';
 import { encodeWritten, opcodes, type Request } from './protocol.ts';
 
-/** Linux does not pass `sync` and `syncfs` to a FUSE disk. Their observer removes the root's attribute with this prefix and the call's name. */
-export const SYNC_XATTR_PREFIX = 'user.faultline.';
+/**
+ * How the observer of system calls reports what Linux does not pass to a FUSE disk. For `sync` and `syncfs`, it removes the root's attribute
+ * with this prefix and the call's name. For a call that fails only on a mount, it sets `lack` to a description.
+ */
+export const XATTR_PREFIX = 'user.faultline.';
 const setFlags = { create: 1, replace: 2 } as const;
 
 /** Answers `getxattr` and `listxattr`. A request without room asks for the size. */
@@ -20,11 +23,15 @@ export function readXattrs({ xattrs }: Inode, request: Request): Uint8Array {
 export function changeXattrs(inode: Inode, request: Request): Inode['xattrs'] {
   const isRemoval = request.opcode === opcodes.removexattr;
   const [name = ''] = request.names(isRemoval ? 0 : 8);
-  if (!name.startsWith('user.')) refuse('ENOTSUP');
+  if (!name.startsWith('user.')) refuse('ENOTSUP', isRemoval ? undefined : `setting the attribute ${name}`);
   const flags = isRemoval ? setFlags.replace : request.u32(4);
   const xattrs = new Map(inode.xattrs);
   const hasExisted = xattrs.delete(name);
   if ((flags & (hasExisted ? setFlags.create : setFlags.replace)) !== 0) refuse(hasExisted ? 'EEXIST' : 'ENODATA');
+  return isRemoval ? xattrs : xattrs.set(name, new Uint8Array(valueToSet(request, name)));
+}
+
+export function valueToSet(request: Request, name: string): Buffer {
   const start = 8 + name.length + 1;
-  return isRemoval ? xattrs : xattrs.set(name, new Uint8Array(request.body.subarray(start, start + request.u32(0))));
+  return request.body.subarray(start, start + request.u32(0));
 }

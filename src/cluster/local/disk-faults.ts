@@ -1,9 +1,10 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { Deadline, type Done, FaultlineError, forAll, getOrInsert, type LastingDiskRule, type NodeId } from '../../core/index.ts';
 import { processClock } from './clock.ts';
-import { findProgram, loadExeca } from './process.ts';
+import { loadExeca } from './process.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
 import { readTracers } from './procfs.ts';
+import { findProgram } from './system-programs.ts';
 
 /**
  * Makes the syncs of running programs slow, lets one of them fail, or skips them. The program `strace` attaches to the node's processes and

@@ -6,12 +6,16 @@ import { type FileWatches, type HeldOperation, isLasting, type NodeLoss, type Po
 import { type DiskEvent, DiskServer, type DiskSettings } from '../fuse/index.ts';
 import type { LocalNode } from './local-node.ts';
 import { type DiskOwner, killVictim, type NodeDisks, notRestoredCode, type PowerCutEvents } from './node-disks.ts';
+import { hasPrivateMounts } from './private-mounts.ts';
 import { ZeroedFiles } from './zeroed-files.ts';
 
 /** Nodes run on for this long after their last sync has ended, like on a disk that is slow at that moment. */
 const STALL_MS: Ms = 25;
 /** A held operation goes on after this time. Its fault, or the harness itself, may be waiting for the disk. */
 const HOLD_MAX_MS: Ms = 2000;
+
+/** Error code of a run in which a call has failed that works on a plain disk. */
+export const diskLacks = 'disk-lacks';
 
 interface FuseDisksOptions {
   readonly seed: number;
@@ -77,7 +81,7 @@ export function withFuseDisks(folders: NodeDisks, options: FuseDisksOptions): No
     cutPower: (victims, events, done) => callBack(done, () => cutPower(victims, events)),
     hasLostData: (node) => folders.hasLostData(node) || server.failure !== undefined,
     hasFailed: (node) => folders.hasFailed(node) || server.hasFailed(node),
-    failure: () => server.failure,
+    failure: () => server.failure ?? (hasPrivateMounts() ? findLack(server, nodes) : undefined),
     close: (done) => callBack(done, () => server.close()),
   };
 
@@ -117,6 +121,17 @@ export function withFuseDisks(folders: NodeDisks, options: FuseDisksOptions): No
       (error: unknown) => setImmediate(done, server.failure ?? toError(error)),
     );
   }
+}
+
+/** In the world `local`, a program may expect all that a plain disk can do. */
+function findLack(server: DiskServer, nodes: readonly NodeId[]): FaultlineError | undefined {
+  for (const node of nodes) {
+    const lack = server.lackOf(node);
+    if (lack === undefined) continue;
+    const why = 'Power cuts need that disk, and the call works on a plain one, so what followed says nothing about the system.';
+    return new FaultlineError(diskLacks, `On the FUSE disk of ${node}, ${lack}.\n${why}`);
+  }
+  return undefined;
 }
 
 function watchesOf(server: DiskServer, listeners: WatchListeners, holds: Map<string, HeldOperation>): FileWatches {

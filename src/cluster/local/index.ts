@@ -10,10 +10,12 @@ export {
   readServiceCredentials,
   type ServiceCredentials,
 } from '../../network/index.ts';
+export { auditArchitecture, encodeFilter, sandboxFilterCommand } from './call-filter.ts';
 export { createLocalClock, type LocalClock, processClock } from './clock.ts';
 export { usableCores } from './cores.ts';
 export { watchCpuWaits } from './cpu-waits.ts';
 export { callBack, createDrive, type Drive } from './drive.ts';
+export { diskLacks } from './fuse-disks.ts';
 export { type Guard, removeInside, startGuard, sweepRun, targetHeld } from './guard.ts';
 export { type LineProcess, startLineProcess } from './line-process.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
@@ -25,9 +27,19 @@ export { controlCall, createModuleCalls, type ModuleCall, type ModuleCalls } fro
 export { canSetClocks } from './node-clocks.ts';
 export type { KeptCluster, NodeSecrets } from './node-context.ts';
 export { Outages } from './outages.ts';
-export { chooseDiskMethod, type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
+export {
+  chooseDiskMethod,
+  type DiskMethod,
+  type Lag,
+  localCapabilities,
+  measureCpu,
+  needsFuseDisk,
+  realCapabilities,
+  watchLag,
+} from './platform.ts';
 export { createPortPool } from './ports.ts';
-export { findProgram, readVersion } from './process.ts';
+export { adviceForRefusal, commandWithPrivateMounts, hasPrivateMounts, shellWithMounts } from './private-mounts.ts';
+export { readVersion } from './process.ts';
 export { RUN_VARIABLE } from './process-tree.ts';
 export {
   connectionsIn,
@@ -55,3 +67,4 @@ export {
 } from './resources.ts';
 export { SharedMemory } from './shared-memory.ts';
 export { describeFailure, followShellCommand, runShellCommand, type ShellCommand, type ShellResult } from './shell-command.ts';
+export { findProgram, findSystemProgram, systemFolders } from './system-programs.ts';

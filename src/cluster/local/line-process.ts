@@ -7,7 +7,8 @@ import { resolve } from 'node:path';
 import { Deadline, type Ms, type ProgramCommand } from '../../core/index.ts';
 import { processClock } from './clock.ts';
 import { openNodeOutputs } from './log-file.ts';
-import { findProgram, isProgram, type NodeProcess, spawnProcess } from './process.ts';
+import { type NodeProcess, spawnProcess } from './process.ts';
+import { findProgram, isProgram } from './system-programs.ts';
 
 /** How long the program may take to exit after the end of its input. */
 const EXIT_MAX_MS: Ms = 1000;

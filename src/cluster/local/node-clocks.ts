@@ -28,7 +28,7 @@ import {
 } from '../../core/index.ts';
 import { GoClocks } from './go-clocks.ts';
 import { publicFolderOf } from './guard.ts';
-import { findProgram } from './process.ts';
+import { findProgram } from './system-programs.ts';
 
 /**
  * Clocks of their own for the nodes of any program that reads the time through the C library. A small library is loaded into each process

@@ -3,12 +3,13 @@ import {
   type Clock,
   type CpuUse,
   FaultlineError,
-  type FaultStep,
   faultKindOf,
   filePatternOf,
+  hasDefault,
   type Ms,
   type NodeLaunch,
   notesDurable,
+  type Plan,
   type ResolvedSystem,
   type Timer,
   type World,
@@ -18,6 +19,7 @@ import type { Capabilities } from '../index.ts';
 import { canTrace } from './disk-faults.ts';
 import { canMountImages } from './disk-image.ts';
 import { canSetClocks } from './node-clocks.ts';
+import { canUsePrivateMounts } from './private-mounts.ts';
 import { readCpuPressure, readTicksOfMachine, readTicksOfTree } from './procfs.ts';
 
 /** Throws if this platform does not support clusters of real processes. */
@@ -80,9 +82,10 @@ export function localCapabilities(platform: NodeJS.Platform = process.platform, 
 }
 
 /** What real processes support on this machine. With namespaces of their own, FUSE disks take the place of images and `strace`. */
-export function realCapabilities({ privateNamespaces }: Pick<World, 'privateNamespaces'>): Capabilities {
+export function realCapabilities({ privateNamespaces }: Pick<World, 'privateNamespaces'>, plan: Pick<Plan, 'edition'> = {}): Capabilities {
   const local = localCapabilities();
-  if (!privateNamespaces) return local;
+  if (!privateNamespaces && !hasDefault(plan, 'fuse-disks-in-local')) return local;
+  if (!privateNamespaces) return { ...local, separateDisks: canHaveImagesOrFuse, disksNeed: 'FUSE disks or root' };
   return {
     separateDisks: canMountFuse,
     dropsPackets: true,
@@ -93,6 +96,14 @@ export function realCapabilities({ privateNamespaces }: Pick<World, 'privateName
       return disks === true || `"${kind}" is not possible here: ${disks}.`;
     },
   };
+}
+
+/** Root is told what its disk images need. */
+function canHaveImagesOrFuse(): true | string {
+  const images = canMountImages();
+  if (images === true) return true;
+  const fuse = canUsePrivateMounts();
+  return fuse === true || (process.getuid?.() === 0 ? images : `FUSE disks are not possible here: ${fuse}`);
 }
 
 /** Whether this kind of fault needs FUSE disks, in a world that has them, whatever the system is. */
@@ -107,19 +118,21 @@ export function needsFuseDisk(kind: string): boolean {
  */
 export type DiskMethod = 'folder' | 'image' | 'fuse';
 
-/** The simplest method that supports these kinds of faults, and the triggers of these steps. */
+/** The simplest method that supports these kinds of faults, and the triggers of the plan's steps. */
 export function chooseDiskMethod(
   { privateNamespaces }: World,
   system: ResolvedSystem,
   kinds: readonly string[],
-  steps: readonly FaultStep[] = [],
+  plan: Partial<Pick<Plan, 'faults' | 'edition'>> = {},
 ): DiskMethod {
+  const { faults: steps = [] } = plan;
   if (privateNamespaces && steps.some(({ when, until }) => filePatternOf(when) ?? filePatternOf(until))) return 'fuse';
   const needsDisk = (kind: string): boolean =>
     (kind === 'power-cut' && !notesDurable(system)) ||
     (privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true);
   if (!kinds.some(needsDisk)) return 'folder';
-  return privateNamespaces && !wantsImages() ? 'fuse' : 'image';
+  if (privateNamespaces) return wantsImages() ? 'image' : 'fuse';
+  return hasDefault(plan, 'fuse-disks-in-local') && canMountImages() !== true ? 'fuse' : 'image';
 }
 
 function wantsImages(): boolean {

@@ -1,6 +1,6 @@
-import { accessSync, closeSync, constants, statSync } from 'node:fs';
+import { accessSync, closeSync, constants } from 'node:fs';
 import { createRequire } from 'node:module';
-import { delimiter, join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
   type Clock,
@@ -23,9 +23,11 @@ import { openLogPart, readLastLines, readTail } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
 import { accessibleWorkingFolder, type NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
+import { withoutCapabilities } from './private-mounts.ts';
 import { hasMark, isOfRun, MARK_VARIABLE, NODE_VARIABLE, newMark, ProcessTree, RUN_VARIABLE, send, withLimitMark } from './process-tree.ts';
 import { isListening, readChildren, readStartTime } from './procfs.ts';
 import type { SharedMemory } from './shared-memory.ts';
+import { findProgram } from './system-programs.ts';
 import { uncaughtErrorIn } from './uncaught-errors.ts';
 
 const LEFTOVERS_POLL_MS: Ms = 5;
@@ -111,7 +113,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
   const { node, clock, command, runId, logFile, shownLogFile = logFile, filter, heading, sharedMemory, user } = options;
   const mark = newMark(runId);
   const { cwd, env = {}, ...program } = commandToSpawn(options, { [RUN_VARIABLE]: runId, [NODE_VARIABLE]: node, [MARK_VARIABLE]: mark });
-  const { file, args } = withLimitMark(program, mark);
+  const { file, args } = withLimitMark(withoutCapabilities(program), mark);
   const log = openLogPart(logFile, heading, options.logPipe?.lines);
   const logPipe = options.logPipe && openLogPipe({ ...options.logPipe, name: node, user, log: log.fd });
   // execa accepts any descriptor, but its types list only the first few.
@@ -278,21 +280,6 @@ export function locateProgram(node: NodeId, command: ProgramCommand): string {
   }
 }
 
-/** The path of a program that is named without a folder. */
-export function findProgram(name: string): string | undefined {
-  const folders = name.includes('/') ? [] : (process.env['PATH'] ?? '').split(delimiter);
-  return folders.map((folder) => join(folder, name)).find(isProgram);
-}
-
-export function isProgram(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return statSync(file).isFile();
-  } catch {
-    return false;
-  }
-}
-
 function cannotSpawn(node: NodeId, command: ProgramCommand, got: string): FaultlineError {
   return new FaultlineError(
     'node-not-spawned',
@@ -338,7 +325,8 @@ async function readVersionOf({ version, image }: ServiceNodes, config: JsonObjec
   const file = environment['PATH'] === undefined ? command.file : (findProgram(command.file) ?? command.file);
   const env = { ...command.env, ...environment };
   const options = { env, reject: false, all: true, stdin: 'ignore', timeout: VERSION_MAX_MS, killSignal: 'SIGKILL' } as const;
-  const { exitCode, all } = await loadExeca()(file, command.args, options);
+  const started = withoutCapabilities({ file, args: command.args });
+  const { exitCode, all } = await loadExeca()(started.file, started.args, options);
   return exitCode === 0 ? /\S.*/.exec(all)?.[0].trim().slice(0, VERSION_CHARS_MAX) : undefined;
 }
 

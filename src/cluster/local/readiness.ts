@@ -28,6 +28,7 @@ import { isRefusal, type NodeState, type ProbeFailure, refusedNow, tooLate } fro
 import { parseReadyLine } from '../index.ts';
 import { openGrowingFile } from './log-file.ts';
 import type { Container } from './machines.ts';
+import { withoutCapabilities } from './private-mounts.ts';
 import { loadExeca } from './process.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
 import { listenersOf } from './procfs.ts';
@@ -357,7 +358,8 @@ async function runCommand(probe: ProbeCommand, node: ProbedNode, signal: AbortSi
   const filled = { ...probe, args: probe.args.map((arg) => fillIn(arg, node)) };
   const command = probe.inContainer === true ? node.container?.exec(filled) : filled;
   if (command === undefined) return { reason: `${probe.file} has no container to run in` };
-  const { file, args, env, cwd = '.' } = command;
+  const { env, cwd = '.' } = command;
+  const { file, args } = withoutCapabilities(command);
   const result = await loadExeca()(file, args, {
     reject: false,
     stdin: 'ignore',

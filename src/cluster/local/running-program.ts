@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { lstat, open, readdir, readFile, readlink, stat } from 'node:fs/promises';
 import type { ProgramCommand } from '../../core/index.ts';
-import { findProgram } from './process.ts';
+import { findProgram } from './system-programs.ts';
 
 /** A small file is known by its content, because a launch may write it anew each time. A larger one is known by the time of its change. */
 const HASHED_BYTES_MAX = 1024 * 1024;

@@ -8,7 +8,7 @@
 import { spawnSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
 import { FaultlineError, type ProgramCommand } from '../../core/index.ts';
-import { readQuietly } from '../local/index.ts';
+import { adviceForRefusal } from '../local/index.ts';
 import { findTool, packageOf, TOOL_MAX_MS, toolEnvironment, toolPath } from './tools.ts';
 
 /** Has the pid of the process that was started inside, so that its children do not take the namespaces for their own. */
@@ -66,7 +66,7 @@ export function canUseNamespaces(platform: NodeJS.Platform = process.platform): 
   const all = run(trials.map(([script]) => script).join('\n'));
   if (all === true) return true;
   const refusal = run('');
-  if (refusal !== true) return `namespaces cannot be created (${refusal}). ${adviceForRefusal(refusal)}`;
+  if (refusal !== true) return `namespaces cannot be created (${refusal}). ${adviceForRefusal(refusal, 'net')}`;
   for (const [script, advice] of trials) {
     const failure = run(script);
     if (failure !== true) return `${failure}. ${advice}`;
@@ -76,27 +76,6 @@ export function canUseNamespaces(platform: NodeJS.Platform = process.platform): 
 
 export function namespacesUnavailable(reason: string): FaultlineError {
   return new FaultlineError('world-unavailable', `The world "namespaces" is not possible here: ${reason}`);
-}
-
-/** The settings by which distributions forbid user namespaces: the name, the value that forbids them, and one that allows them. */
-const switches = [
-  ['user.max_user_namespaces', '0', '10000'],
-  ['user.max_net_namespaces', '0', '10000'],
-  ['kernel.unprivileged_userns_clone', '0', '1'],
-  ['kernel.apparmor_restrict_unprivileged_userns', '1', '0'],
-] as const;
-
-function adviceForRefusal(refusal: string): string {
-  if (refusal.includes('unrecognized option')) return 'It needs util-linux 2.35 or newer';
-  const settingOf = (name: string) =>
-    readQuietly(`/proc/sys/${name.replaceAll('.', '/')}`)
-      ?.toString()
-      .trim();
-  const off = switches.filter(([name, forbids]) => settingOf(name) === forbids && (!isRoot() || name === 'user.max_net_namespaces'));
-  if (off.length > 0) return `Allow them: sudo sysctl ${off.map(([name, , allows]) => `${name}=${allows}`).join(' ')}`;
-  return isRoot()
-    ? 'Root needs the capabilities SYS_ADMIN and NET_ADMIN: start a container with --privileged'
-    : 'A container must allow user namespaces: for Docker, add --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined';
 }
 
 function isRoot(): boolean {

@@ -12,6 +12,5 @@ export {
   tryInNamespaces,
 } from './enter.ts';
 export { hostBootId, namespaceMachines } from './machines.ts';
-export { auditArchitecture, encodeFilter } from './system-calls.ts';
 export { findTool, runTool, toolFailed, toolPath } from './tools.ts';
 export { allProxied, type Traffic, trafficOf } from './traffic.ts';

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { badInput, type ProgramCommand } from '../../core/index.ts';
-import { CONTAINER_FAILED } from '../local/index.ts';
+import { auditArchitecture, CONTAINER_FAILED, encodeFilter } from '../local/index.ts';
 import { findTool } from './tools.ts';
 
 /** The kernel's numbers on x86-64 and on 64-bit Arm. */
@@ -31,8 +31,6 @@ const changesOfIds = [
   [54, 55, 143, 144, 145, 146, 147, 149, 151, 152, 159],
 ] as const;
 const cpu = process.arch === 'arm64' ? 1 : 0;
-/** How a seccomp filter knows this CPU. */
-export const auditArchitecture: number = cpu === 1 ? 0xc000_00b7 : 0xc000_003e;
 
 /** The folder against which the calls that end with `at` resolve a relative path: the working folder. */
 export const AT_FDCWD = -100;
@@ -100,14 +98,4 @@ export function ignoringChangesOfIds(): SystemCall[] {
     ['prctl', PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0],
     ['prctl', PR_SET_SECCOMP, SECCOMP_MODE_FILTER, encodeFilter(instructions), 0, 0],
   ];
-}
-
-/** A BPF program. Each instruction is its code, how far it jumps if true and if false, and its value. */
-export function encodeFilter(instructions: readonly (readonly number[])[]): Buffer {
-  const filter = Buffer.alloc(8 * instructions.length);
-  for (const [i, [code = 0, ifTrue = 0, ifFalse = 0, value = 0]] of instructions.entries()) {
-    filter.set([code, 0, ifTrue, ifFalse], 8 * i);
-    filter.writeUInt32LE(value, 8 * i + 4);
-  }
-  return filter;
 }

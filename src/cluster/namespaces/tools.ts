@@ -1,11 +1,9 @@
 /** The programs that build the network and the machines. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Deadline, FaultlineError, type Ms } from '../../core/index.ts';
-import { findProgram, processClock } from '../local/index.ts';
+import { findSystemProgram, processClock, systemFolders } from '../local/index.ts';
 
 /** Each program, and Debian's package of it. */
 export const packageOf = {
@@ -22,12 +20,10 @@ export const packageOf = {
 /** Only images and `crash` need Perl. */
 export type Tool = keyof typeof packageOf | 'perl';
 
-/** The PATH of an ordinary user often lacks the folders of `ip` and `nft`. */
-const systemFolders = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
 export const TOOL_MAX_MS: Ms = 30_000;
 
 export function findTool(tool: Tool): string | undefined {
-  return findProgram(tool) ?? systemFolders.map((folder) => join(folder, tool)).find((file) => existsSync(file));
+  return findSystemProgram(tool);
 }
 
 export function toolPath(tool: Tool): string {

@@ -61,7 +61,7 @@ export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
   goals: [{ of: 'disk', test: 'power cuts', event: 'loses power' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'power-cut' },
-  onlyWhere: 'Linux, with `notesDurable` or as root; or on a [FUSE disk](../guides/disks.md)',
+  onlyWhere: 'Linux: with `notesDurable`, as root, or on a [FUSE disk](../guides/disks.md)',
   needsProc: true,
   delaysWrites: true,
   mayLeaveBadFiles: true,

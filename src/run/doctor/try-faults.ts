@@ -28,6 +28,7 @@ import { openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { awaitConvergence, convergenceBound } from '../phases/majority-phase.ts';
 import { type Expansion, faultSupport } from '../plan/expand.ts';
+import { needsPrivateMounts } from '../plan/power-cuts.ts';
 import type { NodeReports } from './node-reports.ts';
 import type { TriedStep } from './tried-step.ts';
 import { PurposeTrial } from './try-purposes.ts';
@@ -70,7 +71,7 @@ export async function tryFaults(
 ): Promise<void> {
   const { plan, system } = expansion;
   const { nodes, config } = plan.system;
-  const support = faultSupport(system, plan.world, config);
+  const support = faultSupport(system, plan.world, config, plan);
   const trial = new FaultTrial(expansion, cluster, reports);
   const ofFaultline = system.attachment === undefined ? tried : triedIfAttached;
   for (const name of [...Object.keys(system.catalog.faults ?? {}), ...ofFaultline].sort(
@@ -88,6 +89,8 @@ export async function tryFaults(
     const unmet =
       affected === undefined ? 'No service has a volume. Name the folders with its data in `data`.' : unmetNeed(step, support)?.why;
     const why = support.tolerates(kind) ? unmet : `${system.name} does not promise to survive it`;
+    // This cluster has plain disks. `tryPowerCut` tries the FUSE disks of a run.
+    if (why === undefined && kind === 'power-cut' && needsPrivateMounts({ plan: { ...plan, faults: [step] }, system })) continue;
     const result = why === undefined ? await trial.inject(step) : { what: `${kind} is left out`, works: true, advice: why };
     // A fault cannot be judged without clients.
     if (expansion.clientProgram.failure !== undefined) break;

@@ -3,9 +3,11 @@ import {
   type Bound,
   capitalize,
   type Done,
+  defined,
   type FaultReport,
   fromSteps,
   type Goal,
+  hasDefault,
   type Ms,
   type NodeId,
   openGoals,
@@ -33,6 +35,7 @@ import {
 } from '../../nemesis/index.ts';
 import type { MajorityResult } from '../phases/majority-phase.ts';
 import { faultSupport } from '../plan/expand.ts';
+import { cutsPower } from '../plan/power-cuts.ts';
 import { durabilityOf, servicesThatFailOver } from '../plan/scenarios.ts';
 import type { Activity } from './activity.ts';
 import { unseenLinkGoals } from './cluster-goals.ts';
@@ -52,6 +55,8 @@ interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'> {
   readonly workload: Workload;
   readonly activity: Activity;
   readonly counts: LoadCounts;
+  /** See `LocalRunOptions`. */
+  readonly adviceOnPowerCuts?: string | undefined;
   /** Whether a violation is certain, so that open goals no longer matter. */
   isDecided(): boolean;
   /** How many operations of the load the clients have sent. */
@@ -160,7 +165,7 @@ export class RunFaults {
   #createView(): RunView {
     const { plan, system, workload, activity, counts, clock, nemesis, decisions, isDecided } = this.#options;
     const { nodes, services, config, args } = plan.system;
-    const support = faultSupport(system, plan.world, config);
+    const support = faultSupport(system, plan.world, config, plan);
     const nowMs = (): Ms => this.#loadEndedAtMs ?? clock.now();
     return {
       plan,
@@ -170,7 +175,7 @@ export class RunFaults {
       counts,
       clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
       isDurable: durabilityOf(system, plan),
-      ...(system.attachment && { whyImpossible: (fault: string) => whyImpossible(fault, support) }),
+      ...defined({ whyImpossible: this.#explainerOfWorld(support) }),
       isStuck: () => this.isStuck,
       elapsedMs: () => nowMs() - activity.loadFromMs,
       services: () => this.#services,
@@ -183,6 +188,16 @@ export class RunFaults {
       hasViolation: isDecided,
       majorityOutcome: () => classifyCoreResult(this.#final?.majority),
     };
+  }
+
+  /** Undefined if the scenarios' own advice holds. For a system that is not durable, that is to declare it. */
+  #explainerOfWorld(support: FaultSupport): RunView['whyImpossible'] {
+    const { plan, system, adviceOnPowerCuts } = this.#options;
+    if (system.attachment !== undefined) return (fault) => whyImpossible(fault, support);
+    if (!hasDefault(plan, 'fuse-disks-in-local') || durabilityOf(system, plan) !== true || !support.tolerates('power-cut'))
+      return undefined;
+    const advice = adviceOnPowerCuts ?? (support.durable === true ? undefined : capitalize(support.durable));
+    return advice === undefined ? undefined : (fault) => (cutsPower(fault) ? advice : undefined);
   }
 
   *#wholeLoad(): Script {

@@ -80,6 +80,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly counts: LoadCounts;
   readonly decisions: DecisionLog;
   readonly violationFound: () => boolean;
+  /** See `LocalRunOptions`. */
+  readonly adviceOnPowerCuts?: string | undefined;
   /** For `FinalChecks` and `KnownHangs`. */
   readonly acceptsFailure?: (liveness: CheckerResult, silentLinks?: readonly SilentLink[]) => boolean;
   /** For `QueryControls`. */
@@ -256,6 +258,7 @@ class Phases implements RunPhases {
       nemesis: this.#nemesis,
       counts: options.counts,
       decisions: options.decisions,
+      adviceOnPowerCuts: options.adviceOnPowerCuts,
       failed: (error) => this.#scenarioFailed(error),
       isDecided: () => options.violationFound() || this.#watch.hasNewCrash(),
       sentCount: () => this.#threads.reduce((sum, thread) => sum + thread.sentCount, 0),

@@ -93,10 +93,15 @@ export function expandEntry(entry: SuiteEntry, seed: number, systems: Systems = 
   return resolvePlan(buildPlan(entry, seed, systems, world), systems);
 }
 
-/** The faults that are possible with this system, with these settings, in this world. */
-export function faultSupport(system: ResolvedSystem, world: WorldName, settings: JsonObject = {}): FaultSupport {
+/** The faults that are possible with this system, with these settings, in this world, and in the edition of this plan or entry. */
+export function faultSupport(
+  system: ResolvedSystem,
+  world: WorldName,
+  settings: JsonObject = {},
+  planOrEntry: Pick<Plan, 'edition'> = {},
+): FaultSupport {
   if (system.attachment !== undefined) return supportOf(system, attachedCapabilities(system.attachment), settings);
-  return supportOf(system, worldNamed(world).realProcesses ? realCapabilities(worldNamed(world)) : undefined, settings);
+  return supportOf(system, worldNamed(world).realProcesses ? realCapabilities(worldNamed(world), planOrEntry) : undefined, settings);
 }
 
 /**
@@ -107,7 +112,7 @@ export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: Wor
   const { nemesis } = entry;
   if (nemesis.kind === 'none') return [];
   const system = systemOf(systems, entry.system);
-  const support = faultSupport(system, world, { ...system.config, ...entry.system.config });
+  const support = faultSupport(system, world, { ...system.config, ...entry.system.config }, entry);
   const unmet =
     nemesis.kind === 'random'
       ? nemesis.randomFaults.map((name) => unmetByRandomFault(name, support))
@@ -174,7 +179,7 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
       services,
       workload,
       timeLimitMs: phases.safetyMs,
-      support: faultSupport(system, world, config),
+      support: faultSupport(system, world, config, entry),
     }),
     hasGoals: true,
     ...defined({ known: entry.known, traces: entry.traces }),
@@ -295,7 +300,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
       'world-unavailable',
       `expected a path or a request for \`${unsupported}\` of a simulated system, got a function or a command in "${system.name}": a simulated node has no process`,
     );
-  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config), targetsOf(system));
+  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config, plan), targetsOf(system));
   return { plan, system, workload, checkers: chooseCheckers(plan.checkers, system) };
 }
 

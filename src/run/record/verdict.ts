@@ -108,7 +108,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const { dir, scenarioBase } = input;
   const nextSteps = outcome === 'violation' ? nextStepsOf({ plan, first, dir, scenarioBase }) : undefined;
   const goals = input.goals && withSilentCommand(withAdviceOnLoadEnd(input.goals, loadEnd), plan, scenarioBase);
-  const added = [...unseenSyncRemarks(first, input.faults), ...durabilityRemarks(first, input)];
+  const added = [...unseenSyncRemarks(first, input.faults, plan), ...durabilityRemarks(first, input)];
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
   }

@@ -4,7 +4,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
-import { findProgram } from '../../../src/cluster/local/process.ts';
+import { findProgram } from '../../../src/cluster/local/system-programs.ts';
 import { buildImage, programLayer } from '../../../src/images/test-images.ts';
 import { Project } from '../support/test-containers.ts';
 

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { debianPython, hasProgram } from '../../../nodes/test-programs.ts';
-import { findProgram } from '../../../src/cluster/local/process.ts';
+import { findProgram } from '../../../src/cluster/local/system-programs.ts';
 import { buildImage, programLayer } from '../../../src/images/test-images.ts';
 import { startCli } from '../support/test-cli.ts';
 import { at, built, readJson, runOf, useRelease } from './test-releases.ts';

@@ -1,0 +1,41 @@
+/**
+ * A default run in the world `local` may get FUSE disks, for its power cuts. The user has not asked for them, so they must not make the run
+ * fail. If they may have, its verdict does not count, and the run is repeated on plain disks, without power cuts.
+ */
+import { type Finding, isKnown, type Plan, type RunVerdict } from '../../core/index.ts';
+import { leadingFinding } from '../../findings/index.ts';
+import { explainOutcome } from '../../report/index.ts';
+import { diskLacks, isLivenessFinding } from '../../run/index.ts';
+
+/** Why the verdict of a run on such disks does not count, as a clause. Undefined if it counts. */
+export function whyPlainDisks(verdict: RunVerdict, plan: Plan): string | undefined {
+  const { outcome, code, reason = '', expected } = verdict;
+  if (outcome === 'pass' || expected === true) return undefined;
+  if (outcome === 'violation' && (hasWrongAnswer(verdict, plan) || failedAfterPowerCut(verdict))) return undefined;
+  if (code === diskLacks) return asClause(reason);
+  const how = outcome === 'violation' ? 'failed before any power cut' : `was ${outcome}`;
+  return `a first try on FUSE disks ${how}: ${asClause(explainOutcome(verdict).headline)}`;
+}
+
+/** Whether the finding counts on any disk. A disk may crash a node or make it slow, but excuses no wrong answer. */
+export function isWrongAnswer(checker: string, finding: Finding, plan: Plan): boolean {
+  return plan.checkers.includes(checker) && !isLivenessFinding(checker, finding) && !isKnown(finding);
+}
+
+function hasWrongAnswer({ results }: RunVerdict, plan: Plan): boolean {
+  return Object.entries(results).some(([checker, { verdict, findings }]) => {
+    if (verdict !== 'invalid') return false;
+    return findings.length === 0 ? plan.checkers.includes(checker) : findings.some((each) => isWrongAnswer(checker, each, plan));
+  });
+}
+
+/** A plain run could not confirm such a failure, and until the power cut the nodes have worked on these disks. */
+function failedAfterPowerCut({ results, faults }: RunVerdict): boolean {
+  const failedAtMs = leadingFinding(results)?.finding.when?.toMs ?? Number.POSITIVE_INFINITY;
+  return faults.some(({ kind, beganAtMs }) => kind === 'power-cut' && beganAtMs !== undefined && beganAtMs <= failedAtMs);
+}
+
+function asClause(text: string): string {
+  const [line = ''] = text.split('\n');
+  return line.replace(/^[A-Z](?=[a-z ])/, (letter) => letter.toLowerCase()).replace(/\.$/, '');
+}
