@@ -12,7 +12,6 @@ import {
   type ScenarioResult,
   type ScenarioState,
   testOfScenarios,
-  worldNamed,
 } from '../core/index.ts';
 import { adviceForTotalOutage, type Registration, silentConnections } from '../scenarios/index.ts';
 import type { Replicas } from './replicas.ts';
@@ -235,7 +234,7 @@ export class ScenarioCase {
       if (declared === undefined) return undefined;
       const { what, test, lack, advice } = Object(declared);
       if ([what, test, lack, advice].every((text) => typeof text === 'string'))
-        return ofWorld === undefined ? declared : withAdviceOfWorld(declared, ofWorld, this.view);
+        return ofWorld === undefined ? declared : withoutRemedy(declared, ofWorld);
       throw this.checks.unexpected('undefined, or a goal with the texts what, test, lack and advice', declared);
     });
   }
@@ -326,9 +325,8 @@ export class ScenarioCase {
   }
 }
 
-/** What an attached cluster lacks has no remedy. */
-function withAdviceOfWorld({ hasRemedy, ...declared }: ScenarioGoal, advice: string, { plan }: FullScenarioView): ScenarioGoal {
-  return { ...declared, advice, ...(hasRemedy && worldNamed(plan.world).startsNodes && { hasRemedy }) };
+function withoutRemedy({ hasRemedy: _, ...declared }: ScenarioGoal, advice: string): ScenarioGoal {
+  return { ...declared, advice };
 }
 
 export function nameOfPlace(place: ScenarioPlace): string {

@@ -7,30 +7,60 @@ my %setting = map { split /=/ } split /,/, shift;
 my %name_of = reverse %setting;
 my ($bpf, $crossings, @disks) = (pack('H*', shift), shift);
 while ((my $disk = shift) ne '--') { push @disks, $disk }
-my ($AT_FDCWD, $ENOENT, $EBADF, $PR_SET_PDEATHSIG, $SIGKILL) = (-100, 2, 9, 1, 9);
+my ($AT_FDCWD, $ENOENT, $EBADF, $POLLIN, $POLLHUP) = (-100, 2, 9, 1, 16);
+my ($AF_UNIX, $SOCK_STREAM, $SOL_SOCKET, $SCM_RIGHTS) = (1, 1, 1, 1);
 my ($SET_MODE_FILTER, $SPEC_ALLOW, $NEW_LISTENER, $WAIT_KILLABLE) = (1, 4, 8, 32);
 my ($RECEIVE, $SEND, $CONTINUE, $NOTICE_BYTES) = (0xc0502100, 0xc0182101, 1, 80);
-
 my $is_run = $setting{IS_RUN};
-my $listens = $is_run || @disks;
-my $program = pack 'S x6 P', length($bpf) / 8, $bpf;
-my $flags = $SPEC_ALLOW | ($listens ? $NEW_LISTENER : 0);
-# Since Linux 5.19, a signal need not interrupt a call that has been received.
-my $fd = $is_run ? syscall($setting{seccomp}, $SET_MODE_FILTER, $flags | $WAIT_KILLABLE, $program) : -1;
-$fd = syscall($setting{seccomp}, $SET_MODE_FILTER, $flags, $program) if $fd < 0;
-die "seccomp: $!\n" if $fd < 0;
-my $parent = $$;
-if (!$listens || (fork // die "fork: $!\n")) {
-  exec { $ARGV[0] } @ARGV or die "$ARGV[0]: $!\n";
+# The descriptor from which the reported calls are read.
+my $fd;
+
+$is_run ? begin_run() : begin_sandbox();
+exec { $ARGV[0] } @ARGV or die "$ARGV[0]: $!\n";
+
+sub begin_sandbox {
+  install(@disks ? $NEW_LISTENER : 0) or die "seccomp: $!\n";
+  serve_sandbox() if @disks && !(fork // die "fork: $!\n");
 }
-close $_ for STDIN, STDOUT, STDERR;
-$is_run ? serve_run() : serve_sandbox();
+
+# The child stays outside the filter, so it can tell when the last process under it has ended. That may be the guard of a killed run.
+sub begin_run {
+  socketpair my $sender, my $receiver, $AF_UNIX, $SOCK_STREAM, 0 or die "socketpair: $!\n";
+  if (!(fork // die "fork: $!\n")) {
+    close $sender;
+    serve_run() if pass_descriptor('recvmsg', $receiver);
+    exit;
+  }
+  # Since Linux 5.19, a signal need not interrupt a call that has been received.
+  install($NEW_LISTENER | $WAIT_KILLABLE) or install($NEW_LISTENER) or die "seccomp: $!\n";
+  pass_descriptor('sendmsg', $sender) or die "sendmsg: $!\n";
+}
+
+sub install {
+  my ($flags) = @_;
+  my $program = pack 'S x6 P', length($bpf) / 8, $bpf;
+  $fd = syscall($setting{seccomp}, $SET_MODE_FILTER, $SPEC_ALLOW | $flags, $program);
+  return $fd >= 0;
+}
+
+# Sends or receives $fd, with one byte of data.
+sub pass_descriptor {
+  my ($name, $socket) = @_;
+  my $byte = 'x';
+  my $vector = pack 'P Q', $byte, 1;
+  my $control = pack 'Q l l l x4', 20, $SOL_SOCKET, $SCM_RIGHTS, $fd // -1;
+  my $message = pack 'x16 P Q P Q x8', $vector, 1, $control, length $control;
+  return 0 if syscall($setting{$name}, fileno($socket), $message, 0) != 1;
+  $fd = unpack 'x16 l', $control;
+  return 1;
+}
 
 # Tells the given disks of each `sync`, and of each `syncfs` of their own. Notes in the file CROSSINGS the renames and links that cross the
 # edge of a disk. This process ends with its sandbox.
 sub serve_sandbox {
+  close $_ for STDIN, STDOUT, STDERR;
   while (1) {
-    my ($id, $pid, $name, @arguments) = parse_notice(receive());
+    my ($id, $pid, $name, @arguments) = parse_notice(receive() // next);
     if ($name =~ /^sync/) {
       answer($id, report_sync($name, $pid, $arguments[0]));
     } else {
@@ -41,23 +71,30 @@ sub serve_sandbox {
 }
 
 # The program mounts its disks later, and their server is under the filter too. So this process lets the server's calls pass, and never
-# touches a disk: the two could wait for each other. It leaves all other calls to a child. Both end with the program.
+# touches a disk: the two could wait for each other. It leaves all other calls to a child.
 sub serve_run {
   $SIG{$_} = 'IGNORE' for qw(INT TERM HUP CHLD);
-  syscall($setting{prctl}, $PR_SET_PDEATHSIG, $SIGKILL);
-  exit if getppid != $parent;
-  pipe my $reader, my $writer or exit;
-  if (!(fork // exit)) {
+  open CHANNEL, '<&=', $ENV{NODE_CHANNEL_FD} if $ENV{NODE_CHANNEL_FD};
+  close $_ for STDIN, STDOUT, STDERR, CHANNEL;
+  pipe my $reader, my $writer or return;
+  if (!(fork // return)) {
     close $writer;
     while (sysread $reader, my $notice, $NOTICE_BYTES) { answer_in_run(parse_notice($notice)) }
-    exit;
+    return;
   }
   close $reader;
-  while (1) {
-    my $notice = receive();
+  while (await_call()) {
+    my $notice = receive() // next;
     my ($id, $pid) = parse_notice($notice);
     is_of_disk_server($pid) ? answer($id, undef) : syswrite $writer, $notice;
   }
+}
+
+# False once no process is under the filter.
+sub await_call {
+  my $poll = pack 'l s s', $fd, $POLLIN, 0;
+  1 while syscall($setting{ppoll}, $poll, 1, 0, 0, 0) < 0;
+  return !(unpack('x6 s', $poll) & $POLLHUP);
 }
 
 sub answer_in_run {
@@ -69,11 +106,10 @@ sub answer_in_run {
   answer($id, undef);
 }
 
+# Undef if the call was interrupted meanwhile.
 sub receive {
-  while (1) {
-    my $notice = "\0" x $NOTICE_BYTES;
-    return $notice if syscall($setting{ioctl}, $fd, $RECEIVE, $notice) >= 0;
-  }
+  my $notice = "\0" x $NOTICE_BYTES;
+  return syscall($setting{ioctl}, $fd, $RECEIVE, $notice) < 0 ? undef : $notice;
 }
 
 sub parse_notice {
@@ -105,12 +141,12 @@ sub replaces_device {
   return $is_run && (stat "$disk/..")[0] == $device;
 }
 
-# Returns the error number of the call, or 0. Only `syncfs` can fail.
+# Returns the error number of the call, or 0. Only a `syncfs` of the disk itself can fail.
 sub report_sync {
   my ($name, $pid, $descriptor) = @_;
-  my @synced = @disks;
+  my ($error, $device, @synced) = (0, undef, @disks);
   if ($name eq 'syncfs') {
-    my ($device) = stat path_of_descriptor($pid, $descriptor);
+    ($device) = stat path_of_descriptor($pid, $descriptor);
     # A program can hide its descriptors, and may then mean any disk.
     return $EBADF if !defined $device && ($! == $ENOENT || !$is_run);
     @synced = grep { (stat)[0] == $device || replaces_device($_, $device) } @disks if defined $device;
@@ -120,9 +156,10 @@ sub report_sync {
     syscall($setting{syncfs}, fileno FOLDER, 0 + $setting{OWN_CALL}) if open FOLDER, '<', $disk;
     close FOLDER;
     my $attribute = "$setting{XATTR_PREFIX}$name";
-    return 0 + $! if syscall($setting{removexattr}, $disk, $attribute) < 0 && $name eq 'syncfs';
+    my $failure = syscall($setting{removexattr}, $disk, $attribute) < 0 ? 0 + $! : 0;
+    $error ||= $failure if defined $device && (stat $disk)[0] == $device;
   }
-  return 0;
+  return $error;
 }
 
 # Counts as an `fdatasync`, which keeps all that ext4 would keep. A fault may delay it, so a child waits for it.

@@ -14,13 +14,15 @@ const numbers = {
   link: [86, -1],
   linkat: [265, 37],
   lsetxattr: [189, 6],
-  prctl: [157, 167],
+  ppoll: [271, 73],
+  recvmsg: [47, 212],
   removexattr: [197, 14],
   rename: [82, -1],
   renameat: [264, 38],
   renameat2: [316, 276],
   rmdir: [84, -1],
   seccomp: [317, 277],
+  sendmsg: [46, 211],
   sync: [162, 81],
   sync_file_range: [277, 84],
   syncfs: [306, 267],
@@ -57,7 +59,7 @@ type Instructions = readonly (readonly number[])[];
 export function sandboxFilterCommand(disks: readonly string[], refusesChown: boolean, crossingsFile = ''): string[] {
   const rules = [
     ...(disks.length > 0 ? reportSyncs() : []),
-    ...(crossingsFile !== '' && canResumeCalls() ? reportRenames() : []),
+    ...(crossingsFile !== '' && hasKernel('5.5') ? reportRenames() : []),
     ...(refusesChown ? refuseChowns() : []),
   ];
   return [...perlCommand(rules, false), crossingsFile, ...disks, '--'];
@@ -65,7 +67,7 @@ export function sandboxFilterCommand(disks: readonly string[], refusesChown: boo
 
 /**
  * The same for a process that carries out a run. The FUSE disks that it mounts are told of all syncs, and of calls that fail because a data
- * folder is a mount. A `sync_file_range` that only starts the writing promises nothing, and is not reported.
+ * folder is a mount. A `sync_file_range` that only starts the writing promises nothing, and is not reported. It needs Linux 5.8.
  */
 export function runFilterCommand(): string[] {
   const rules = [
@@ -78,9 +80,9 @@ export function runFilterCommand(): string[] {
   return [...perlCommand(rules, true), '', '--'];
 }
 
-/** Whether the kernel can carry out a call after it has reported it. */
-export function canResumeCalls(): boolean {
-  return release().localeCompare('5.5', 'en', { numeric: true }) >= 0;
+/** Since 5.5, Linux can carry out a call after it has reported it. Since 5.8, it tells when no process is under a filter any more. */
+export function hasKernel(version: '5.5' | '5.8'): boolean {
+  return release().localeCompare(version, 'en', { numeric: true }) >= 0;
 }
 
 /** A BPF program. Each instruction is its code, how far it jumps if true and if false, and its value. */

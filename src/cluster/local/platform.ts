@@ -103,7 +103,7 @@ function canHaveImagesOrFuse(): true | string {
   const images = canMountImages();
   if (images === true) return true;
   const fuse = canUsePrivateMounts();
-  return fuse === true || (process.getuid?.() === 0 ? images : `FUSE disks are not possible here: ${fuse}`);
+  return fuse === true || (process.getuid?.() === 0 ? images : fuse);
 }
 
 /** Whether this kind of fault needs FUSE disks, in a world that has them, whatever the system is. */

@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import type { Ms, ProgramCommand } from '../../core/index.ts';
 import { canMountFuse } from '../fuse/index.ts';
-import { canResumeCalls, runFilterCommand } from './call-filter.ts';
+import { hasKernel, runFilterCommand } from './call-filter.ts';
 import { readQuietly } from './procfs.ts';
 import { findSystemProgram } from './system-programs.ts';
 
@@ -55,20 +55,20 @@ function inMountNamespace(command: readonly string[]): ProgramCommand {
 }
 
 function tryPrivateMounts(): true | string {
-  if (process.platform !== 'linux') return `they need Linux, and this is ${process.platform}`;
-  if (!['x64', 'arm64'].includes(process.arch)) return `they need x86-64 or 64-bit Arm, and this is ${process.arch}`;
-  if (!canResumeCalls()) return 'they need Linux 5.5';
+  if (process.platform !== 'linux') return `FUSE disks need Linux, and this is ${process.platform}`;
+  if (!['x64', 'arm64'].includes(process.arch)) return `FUSE disks need x86-64 or 64-bit Arm, and this is ${process.arch}`;
+  if (!hasKernel('5.8')) return 'FUSE disks need Linux 5.8';
   const missing = Object.entries(packageOf).filter(([program]) => findSystemProgram(program) === undefined);
   if (missing.length > 0) {
     const packages = new Set(missing.map(([, name]) => name));
-    return `they need ${missing.map(([program]) => program).join(', ')}. On Debian: sudo apt-get install ${[...packages].join(' ')}`;
+    return `FUSE disks need ${missing.map(([program]) => program).join(', ')}. On Debian: sudo apt-get install ${[...packages].join(' ')}`;
   }
   const nothing = ['/bin/sh', '-c', ''];
   const failure = failureOf(commandWithPrivateMounts(nothing));
   if (failure === undefined) return canMountFuse();
   const refusal = failureOf(inMountNamespace(nothing));
-  if (refusal === undefined) return `they need a seccomp filter that reports syncs, which cannot be installed (${failure})`;
-  return `namespaces cannot be created (${refusal}). ${adviceForRefusal(refusal, 'mnt')}`;
+  if (refusal === undefined) return `FUSE disks need a seccomp filter that reports syncs, which cannot be installed (${failure})`;
+  return `FUSE disks need namespaces, which cannot be created (${refusal}). ${adviceForRefusal(refusal, 'mnt')}`;
 }
 
 function failureOf({ file, args }: ProgramCommand): string | undefined {

@@ -67,6 +67,7 @@ export class RunFaults {
   readonly #options: RunFaultsOptions;
   readonly #runner: ScenarioRunner;
   readonly #executor: Executor;
+  readonly #adviceOnPowerCuts: string | undefined;
   #services: readonly ServicePlan[];
   #loadEndedAtMs: Ms | undefined;
   /** Set when the scenarios are over. */
@@ -78,6 +79,7 @@ export class RunFaults {
     const { plan, system, activity } = options;
     this.#options = options;
     this.#services = lastingServicesOf(plan);
+    this.#adviceOnPowerCuts = adviceOnPowerCuts(options);
     const view = this.#createView();
     this.#runner = new ScenarioRunner(view, (name) => scenarioChecks(name, plan, system));
     const judgeRecovery: ExecutorOptions['judgeRecovery'] = (done, isSilent) => {
@@ -141,7 +143,8 @@ export class RunFaults {
     const { plan, sentCount } = this.#options;
     this.#final = { faults, majority };
     const { results, remarks, goals: ofScenarios } = judgeScenarios(this.#runner);
-    const goals = [...this.#options.nemesis.missingVoters().map(returnGoal), ...ofScenarios];
+    const withRemedy = (each: Goal): Goal => (each.advice === this.#adviceOnPowerCuts ? { ...each, hasRemedy: true } : each);
+    const goals = [...this.#options.nemesis.missingVoters().map(returnGoal), ...ofScenarios.map(withRemedy)];
     const script = requiredScriptOf(plan);
     if (script !== undefined) goals.push(sentGoal(script.length, script.length - sentCount()));
     if (plan.aims?.only === undefined) goals.push(...unseenLinkGoals(plan));
@@ -190,13 +193,10 @@ export class RunFaults {
     };
   }
 
-  /** Undefined if the scenarios' own advice holds. For a system that is not durable, that is to declare it. */
+  /** Undefined if the scenarios' own advice holds. */
   #explainerOfWorld(support: FaultSupport): RunView['whyImpossible'] {
-    const { plan, system, adviceOnPowerCuts } = this.#options;
-    if (system.attachment !== undefined) return (fault) => whyImpossible(fault, support);
-    if (!hasDefault(plan, 'fuse-disks-in-local') || durabilityOf(system, plan) !== true || !support.tolerates('power-cut'))
-      return undefined;
-    const advice = adviceOnPowerCuts ?? (support.durable === true ? undefined : capitalize(support.durable));
+    const advice = this.#adviceOnPowerCuts;
+    if (this.#options.system.attachment !== undefined) return (fault) => whyImpossible(fault, support);
     return advice === undefined ? undefined : (fault) => (cutsPower(fault) ? advice : undefined);
   }
 
@@ -232,6 +232,14 @@ export class RunFaults {
       leftMs -= owedMs;
     }
   }
+}
+
+/** What a durable system lacks for the power cuts of its edition. Undefined if it can have them. */
+function adviceOnPowerCuts({ plan, system, adviceOnPowerCuts: given }: RunFaultsOptions): string | undefined {
+  if (!hasDefault(plan, 'fuse-disks-in-local') || system.attachment !== undefined || durabilityOf(system, plan) !== true) return undefined;
+  const { durable, tolerates } = faultSupport(system, plan.world, plan.system.config, plan);
+  if (!tolerates('power-cut')) return undefined;
+  return durable === true ? given : `Power cuts are left out, because ${durable}`;
 }
 
 function whyImpossible(fault: string, support: FaultSupport): string | undefined {

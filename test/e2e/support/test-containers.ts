@@ -9,6 +9,7 @@ import { main, makeFolder } from './test-cli.ts';
 
 const NOBODY = { uid: 65_534, gid: 65_534 };
 const user = spawnSync(process.execPath, [main, '--version'], { ...NOBODY, cwd: '/' }).status === 0 ? NOBODY : {};
+export const isOrdinaryUser: boolean = 'uid' in user || process.getuid?.() !== 0;
 
 type Command = Promise<{ stdout: string; all: string; exitCode?: number }> & { readonly pid?: number | undefined };
 
