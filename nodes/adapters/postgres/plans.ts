@@ -41,7 +41,7 @@ export const plans: Readonly<Record<string, DirectedPlan>> = {
     faults: [{ id: 'f1', kind: 'delay', from: ['n2'], to: ['n1'], latencyMs: 300, jitterMs: 0, when: { atMs: 0 }, forMs: 15_000 }],
   },
   'fsync-off': {
-    description: 'A single server with fsync=off loses power. Needs root, or --world namespaces.',
+    description: 'A single server with fsync=off loses power. Needs FUSE disks or root.',
     ...load,
     nodeCount: 1,
     config: { fsync: false },

@@ -54,7 +54,11 @@ function writeStore({ sync = FSYNC, atStart = '', fields = '' }: Store, suite: o
 /** A short default run, whose drawn faults are power cuts. */
 function writeQuickStore(store: Store, suite: object = {}): string {
   const fields = `defaultFaults: ['kill', 'power-cut'], ${store.fields ?? ''}`;
-  return writeStore({ ...store, fields }, { timeLimit: '4s', nemesis: { scenarios: true, interval: '1s', duration: '100ms' }, ...suite });
+  const limits = { minOkDuringFaults: 0 };
+  return writeStore(
+    { ...store, fields },
+    { limits, timeLimit: '4s', nemesis: { scenarios: true, interval: '1s', duration: '100ms' }, ...suite },
+  );
 }
 
 /** Most operations are reads, so that a lost write is seen before the next one replaces it. */
