@@ -62,7 +62,7 @@ async function expansionOf(command: Command, ...plans: string[]): Promise<Expans
 }
 
 function subjectOf({ plan, system, workload }: Expansion) {
-  return agendaSubjectOf(plan, system, workload, faultSupport(system, plan.world, plan.system.config));
+  return agendaSubjectOf(plan, system, workload, faultSupport(system, plan.world, plan.system.config, plan));
 }
 
 const agendaIn = (expansion: Expansion): Agenda => agendaOf(subjectOf(expansion));

@@ -3,9 +3,11 @@ import {
   type Bound,
   capitalize,
   type Done,
+  defined,
   type FaultReport,
   fromSteps,
   type Goal,
+  hasDefault,
   type Ms,
   type NodeId,
   openGoals,
@@ -33,6 +35,7 @@ import {
 } from '../../nemesis/index.ts';
 import type { MajorityResult } from '../phases/majority-phase.ts';
 import { faultSupport } from '../plan/expand.ts';
+import { cutsPower } from '../plan/power-cuts.ts';
 import { durabilityOf, servicesThatFailOver } from '../plan/scenarios.ts';
 import type { Activity } from './activity.ts';
 import { unseenLinkGoals } from './cluster-goals.ts';
@@ -52,6 +55,8 @@ interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'> {
   readonly workload: Workload;
   readonly activity: Activity;
   readonly counts: LoadCounts;
+  /** See `LocalRunOptions`. */
+  readonly adviceOnPowerCuts?: string | undefined;
   /** Whether a violation is certain, so that open goals no longer matter. */
   isDecided(): boolean;
   /** How many operations of the load the clients have sent. */
@@ -62,6 +67,7 @@ export class RunFaults {
   readonly #options: RunFaultsOptions;
   readonly #runner: ScenarioRunner;
   readonly #executor: Executor;
+  readonly #adviceOnPowerCuts: string | undefined;
   #services: readonly ServicePlan[];
   #loadEndedAtMs: Ms | undefined;
   /** Set when the scenarios are over. */
@@ -73,6 +79,7 @@ export class RunFaults {
     const { plan, system, activity } = options;
     this.#options = options;
     this.#services = lastingServicesOf(plan);
+    this.#adviceOnPowerCuts = adviceOnPowerCuts(options);
     const view = this.#createView();
     this.#runner = new ScenarioRunner(view, (name) => scenarioChecks(name, plan, system));
     const judgeRecovery: ExecutorOptions['judgeRecovery'] = (done, isSilent) => {
@@ -136,7 +143,8 @@ export class RunFaults {
     const { plan, sentCount } = this.#options;
     this.#final = { faults, majority };
     const { results, remarks, goals: ofScenarios } = judgeScenarios(this.#runner);
-    const goals = [...this.#options.nemesis.missingVoters().map(returnGoal), ...ofScenarios];
+    const withRemedy = (each: Goal): Goal => (each.advice === this.#adviceOnPowerCuts ? { ...each, hasRemedy: true } : each);
+    const goals = [...this.#options.nemesis.missingVoters().map(returnGoal), ...ofScenarios.map(withRemedy)];
     const script = requiredScriptOf(plan);
     if (script !== undefined) goals.push(sentGoal(script.length, script.length - sentCount()));
     if (plan.aims?.only === undefined) goals.push(...unseenLinkGoals(plan));
@@ -161,7 +169,7 @@ export class RunFaults {
   #createView(): RunView {
     const { plan, system, workload, activity, counts, clock, nemesis, decisions, isDecided } = this.#options;
     const { nodes, services, config, args } = plan.system;
-    const support = faultSupport(system, plan.world, config);
+    const support = faultSupport(system, plan.world, config, plan);
     const nowMs = (): Ms => this.#loadEndedAtMs ?? clock.now();
     return {
       plan,
@@ -171,7 +179,7 @@ export class RunFaults {
       counts,
       clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
       isDurable: durabilityOf(system, plan),
-      ...(system.attachment && { whyImpossible: (fault: string) => whyImpossible(fault, support) }),
+      ...defined({ whyImpossible: this.#explainerOfWorld(support) }),
       isStuck: () => this.isStuck,
       elapsedMs: () => nowMs() - activity.loadFromMs,
       services: () => this.#services,
@@ -184,6 +192,13 @@ export class RunFaults {
       hasViolation: isDecided,
       majorityOutcome: () => classifyCoreResult(this.#final?.majority),
     };
+  }
+
+  /** Undefined if the scenarios' own advice holds. */
+  #explainerOfWorld(support: FaultSupport): RunView['whyImpossible'] {
+    const advice = this.#adviceOnPowerCuts;
+    if (this.#options.system.attachment !== undefined) return (fault) => whyImpossible(fault, support);
+    return advice === undefined ? undefined : (fault) => (cutsPower(fault) ? advice : undefined);
   }
 
   *#wholeLoad(): Script {
@@ -218,6 +233,14 @@ export class RunFaults {
       leftMs -= owedMs;
     }
   }
+}
+
+/** What a durable system lacks for the power cuts of its edition. Undefined if it can have them. */
+function adviceOnPowerCuts({ plan, system, adviceOnPowerCuts: given }: RunFaultsOptions): string | undefined {
+  if (!hasDefault(plan, 'fuse-disks-in-local') || system.attachment !== undefined || durabilityOf(system, plan) !== true) return undefined;
+  const { durable, tolerates } = faultSupport(system, plan.world, plan.system.config, plan);
+  if (!tolerates('power-cut')) return undefined;
+  return durable === true ? given : `Power cuts are left out, because ${durable}`;
 }
 
 function whyImpossible(fault: string, support: FaultSupport): string | undefined {

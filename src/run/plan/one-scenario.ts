@@ -54,6 +54,6 @@ function alone(plan: Plan, aims: AimsPlan, system: ResolvedSystem): PlanWithAims
 }
 
 function subjectOf(plan: Plan, system: ResolvedSystem) {
-  const support = faultSupport(system, plan.world, plan.system.config);
+  const support = faultSupport(system, plan.world, plan.system.config, plan);
   return agendaSubjectOf(plan, system, workloadNamed(plan.workload.name, system), support);
 }
