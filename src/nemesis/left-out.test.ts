@@ -5,7 +5,7 @@ import { lackingFaultRemarks, leftOutGoals, leftOutResults } from './left-out.ts
 import { link, ScriptedRun, service } from './test-scripted-run.ts';
 
 const db = service('db');
-const api = service('api', { needs: ['db'], takesClients: true });
+const api = service('api', 1, { needs: ['db'], takesClients: true });
 
 function application(setting: { services: ReturnType<typeof service>[]; system?: object }) {
   const items: AgendaItem[] = [

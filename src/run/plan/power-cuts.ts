@@ -1,6 +1,14 @@
 /** Which disks the faults of a plan need, and what remains of the plan on plain disks. */
 import { chooseDiskMethod, type DiskMethod } from '../../cluster/local/index.ts';
-import { type FaultStep, type Plan, possibleFaults, type ResolvedSystem, randomFaults, worldNamed } from '../../core/index.ts';
+import {
+  type AgendaItem,
+  type FaultStep,
+  type Plan,
+  possibleFaults,
+  type ResolvedSystem,
+  randomFaults,
+  worldNamed,
+} from '../../core/index.ts';
 
 interface PlannedSystem {
   readonly plan: Plan;
@@ -27,7 +35,7 @@ export function namesPowerCuts({ faults, aims }: Plan): boolean {
 export function withoutPowerCuts({ faults, aims, ...plan }: Plan): Plan {
   const steps = faults.map((step): FaultStep => (step.kind === 'power-cut' ? { ...step, kind: 'kill' } : step));
   if (aims === undefined) return { ...plan, faults: steps };
-  const { randomFaults: chosen, scenarioFaults = [], ...rest } = aims;
+  const { randomFaults: chosen, scenarioFaults = [], agenda, ...rest } = aims;
   const ofScenarios = scenarioFaults.filter((name) => !cutsPower(name));
   return {
     ...plan,
@@ -36,8 +44,14 @@ export function withoutPowerCuts({ faults, aims, ...plan }: Plan): Plan {
       ...rest,
       randomFaults: chosen.filter((name) => !cutsPower(name)),
       ...(ofScenarios.length > 0 && { scenarioFaults: ofScenarios }),
+      ...(agenda !== undefined && { agenda: { ...agenda, items: agenda.items.map(itemWithoutPowerCuts) } }),
     },
   };
+}
+
+function itemWithoutPowerCuts(item: AgendaItem): AgendaItem {
+  if (item.state !== 'selected' || item.faults === undefined) return item;
+  return { ...item, faults: item.faults.filter((name) => !cutsPower(name)) };
 }
 
 /** `fault`: a kind, or the name of a random fault. */
