@@ -25,6 +25,9 @@ const lacks: Readonly<Record<LeftOutReason, string>> = {
 /** These reasons are keys of a suite, or their options. */
 const settings: readonly LeftOutReason[] = ['not-asked', 'named-faults', 'interval', 'time-limit', 'old-edition'];
 
+/** `--scenario` refuses these. */
+const contradictingOptions: Partial<Record<LeftOutReason, string>> = { 'no-faults': '--nemesis', schedule: '--plan', swarm: '--explore' };
+
 /** A clause without a full stop. */
 export function describeReasons(reasons: readonly LeftOutReason[]): string {
   const clauses = reasons.map((reason) => lacks[reason]);
@@ -34,13 +37,12 @@ export function describeReasons(reasons: readonly LeftOutReason[]): string {
 /** Each way that it names selects a scenario that is left out for these reasons. `--scenario all` also works for a stored plan. */
 export function adviceFor(reasons: readonly LeftOutReason[], agenda: Agenda, plan: Plan): string {
   const goal = agenda.checksRecovery ? 'For the other scenarios' : 'For the scenarios';
-  const without = (option: string): string => `${goal}, run the system or suite with --scenario all, and without ${option}`;
   const has = (reason: LeftOutReason): boolean => reasons.includes(reason);
   if (has('no-failover')) return 'If a majority of three or more nodes serves alone, declare `whoServes: majority`';
-  if (has('on-request')) return `For silent connections, use ${SILENT_OPTIONS}`;
-  if (has('no-faults')) return without('--nemesis');
-  if (has('schedule')) return without('--plan');
-  if (has('swarm')) return without('--explore');
+  const [option] = reasons.flatMap((reason) => contradictingOptions[reason] ?? []);
+  const [what, options] = has('on-request') ? ['For silent connections', SILENT_OPTIONS] : [goal, '--scenario all'];
+  if (option !== undefined) return `${what}, run the system or suite with ${options}, and without ${option}`;
+  if (has('on-request')) return `${what}, use ${options}`;
   if (has('no-partition') && reasons.length === 1) return adviceForPartitions(agenda);
   if (!reasons.every((reason) => settings.includes(reason))) return `${goal}, use --scenario all`;
   const changes = settingsInTheWay(agenda).map((reason) => changeFor(reason, plan));

@@ -85,6 +85,7 @@ function impliedItems(planned: PlannedSubject): AgendaItem[] {
   const shape = runShapeOf(subject, hasFailovers, aims?.faultsWithPurpose ?? []);
   const reasonsOf = (registration: Registration): LeftOutReason[] => {
     const { scenario, group, isOnRequest, since = 0 } = registration;
+    if (isOnRequest === true && aims === undefined) return ['on-request', whyLeftOut(plan)];
     if (isOnRequest === true) return scenario.uses.every((kind) => mayAdd(plan, kind)) ? [] : ['on-request'];
     const lacksTime = scenario === repeatedStalls && aims?.stallsMs === undefined;
     if (!impliesGroup(aims, group) || lacksTime || editionOf(plan) < since) return [whyLeftOut(plan)];

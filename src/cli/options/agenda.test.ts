@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { adviceFor, agendaOf, registrationOf, scenariosOfAll } from '../../agenda/index.ts';
 import { writeBaseline } from '../../campaign/index.ts';
-import { type Agenda, type LeftOutItem, type Plan, selectedItem, type WorldName } from '../../core/index.ts';
+import { type Agenda, type LeftOutItem, type Plan, selectedItem } from '../../core/index.ts';
 import { type Expansion, faultSupport } from '../../run/index.ts';
 import { agendaSubjectOf } from '../../run/plan/scenarios.ts';
 import { causesFailovers } from '../../scenarios/index.ts';
@@ -71,11 +71,12 @@ const agendaIn = (expansion: Expansion): Agenda => agendaOf(subjectOf(expansion)
 function following(advice: string, { system, suite, flags }: Command): Command[] {
   const says = (text: string): boolean => advice.includes(text);
   const commands: Command[] = [];
-  const [, scenario, world] = /--scenario ([\w-]+)(?: --world (\w+))?/.exec(advice) ?? [];
+  // `--world namespaces` would start this process again. No agenda depends on it.
+  const [, scenario] = /--scenario ([\w-]+)/.exec(advice) ?? [];
   if (scenario !== undefined) {
     const nemesis = says('without --nemesis') ? undefined : flags.nemesis;
     const explore = says('without --explore') ? undefined : flags.explore;
-    commands.push({ system, suite, flags: { ...flags, scenario, nemesis, explore, world: world as WorldName | undefined } });
+    commands.push({ system, suite, flags: { ...flags, scenario, nemesis, explore } });
   }
   const [, timeLimit] = /raise the time limit to ([\d.]+) s/.exec(advice) ?? [];
   if (!says(', or use') && !says('add partition')) return commands;

@@ -7,6 +7,7 @@ import type { ExploreStrategy } from '../../campaign/index.ts';
 import {
   badInput,
   editionOf,
+  fixedNodesOf,
   type Ms,
   planNameLengthMax,
   planNamePattern,
@@ -22,11 +23,17 @@ import type { SubjectFlags } from './options.ts';
 type NamedEntries = Pick<Suite, 'name' | 'entries'> & { readonly plans?: SuitePlans | undefined };
 
 /** Refuses the options that contradict `--scenario`. */
-export function requireScenarioOptions(names: readonly string[], { plan, explore }: SubjectFlags, { randomFaults }: Overrides): void {
+export function requireScenarioOptions(names: readonly string[], { plan }: SubjectFlags, { randomFaults }: Overrides): void {
   if (names.length === 0) throw noScenario();
   if (randomFaults?.length === 0) throw conflict('--nemesis none', 'a scenario injects faults');
   if (plan !== undefined) throw conflict('--plan', 'a directed plan has its own faults');
-  if (explore === 'swarm' || explore === 'pct') throw conflict(`--explore ${explore}`, 'this strategy draws its own faults');
+}
+
+/** A swarm draws its own faults, unless the system fixes its nodes. */
+export function requireScenarioStrategy(entries: readonly SuiteEntry[], systems: Systems, { explore }: SubjectFlags): void {
+  if (explore !== 'swarm' && explore !== 'pct') return;
+  const hasFixedNodes = ({ system }: SuiteEntry): boolean => fixedNodesOf(systemOf(systems, system)) !== undefined;
+  if (entries.length === 0 || !entries.every(hasFixedNodes)) throw conflict(`--explore ${explore}`, 'this strategy draws its own faults');
 }
 
 function noScenario(): Error {

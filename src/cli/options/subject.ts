@@ -72,7 +72,7 @@ import { defaultSuite, withCheckableWorkload, withDefaultFaults, withOpenDefault
 import { editionHintOf, withEdition } from './editions.ts';
 import { findingNamesOf } from './finding-names.ts';
 import { type SubjectFlags, subjectOptions } from './options.ts';
-import { entriesForScenarios, requireScenarioOptions, splitByScenario } from './scenario-entries.ts';
+import { entriesForScenarios, requireScenarioOptions, requireScenarioStrategy, splitByScenario } from './scenario-entries.ts';
 import { systemNamed } from './system-option.ts';
 
 export interface Subject {
@@ -138,6 +138,7 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
     const checkable = flags.workload === undefined && isDefault ? withCheckableWorkload(overridden, systems) : overridden;
     return withSuitableFaults(checkable, systems, entry.world ?? world);
   });
+  if (scenarios !== undefined) requireScenarioStrategy(changed, systems, flags);
   if (suite !== undefined) requirePossibleWorlds(suite, changed, opened);
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
   for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
