@@ -33,8 +33,8 @@ export interface ScenarioView {
 export interface FullScenarioView extends ScenarioView {
   /** The plan as it was given. */
   readonly plan: Plan;
-  /** Which of Faultline's scenarios the run has. */
-  readonly agenda: Agenda;
+  /** Which of Faultline's scenarios the run has. Every run has one, but a view that a test has built need not. */
+  readonly agenda?: Agenda;
   /** The services that keep running. Each is always the same object. */
   readonly services: FindsServices & readonly ServiceView[];
   /** Those of them that promise to replace their leader. */

@@ -2,7 +2,6 @@
 import { adviceFor, describeReasons, FAILOVER_NODES_MIN } from '../agenda/index.ts';
 import {
   drawnFaultsMax,
-  type FullScenarioView,
   formatDuration,
   type Goal,
   goal,
@@ -81,7 +80,7 @@ function finalStandings(own: ScenarioCase, run: RunView): Standing[] {
 }
 
 /** Why no service of the run gets a failover scenario. */
-function whyNoFailover({ plan, agenda }: FullScenarioView): Obstacle {
+function whyNoFailover({ plan, agenda }: ScenarioRunner['view']): Obstacle {
   if (servicesOf(plan.system).some(({ nodes }) => nodes.length >= FAILOVER_NODES_MIN))
     return { lack: describeReasons(['no-failover']), advice: adviceFor(['no-failover'], agenda, plan) };
   if (plan.system.services === undefined) return { lack: 'the cluster has fewer than three nodes', advice: 'Use --nodes 3 or more' };

@@ -14,7 +14,6 @@ import {
   demandService,
   drawnFaultsMax,
   type FullScenario,
-  type FullScenarioView,
   formatDuration,
   getOrInsert,
   heal,
@@ -35,7 +34,7 @@ import { Replicas } from './replicas.ts';
 import type { RunView, ServiceLink } from './run-view.ts';
 import { type CallResult, ownChecks, ScenarioCall, type ScenarioChecks } from './scenario-call.ts';
 import { type Attempt, nameOfPlace, ScenarioCase } from './scenario-case.ts';
-import { createScenarioView, serviceNamed } from './scenario-view.ts';
+import { createScenarioView, serviceNamed, type ViewWithAgenda } from './scenario-view.ts';
 
 /** Each fault costs time in proportion to those before it. */
 export const SCENARIO_FAULTS_MAX = 10_000;
@@ -56,7 +55,7 @@ interface PlayOptions {
 
 export class ScenarioRunner {
   readonly run: RunView;
-  readonly view: FullScenarioView;
+  readonly view: ViewWithAgenda;
   /** The selected scenarios: ours in the order of the registry, and then the module's. */
   readonly cases: readonly ScenarioCase[];
   /** Why the faults ended early, or were rarer than usual. */

@@ -21,6 +21,7 @@ import { adviceForTotalOutage, type Registration, silentConnections } from '../s
 import type { Replicas } from './replicas.ts';
 import type { RunView } from './run-view.ts';
 import type { CallResult, ScenarioChecks } from './scenario-call.ts';
+import type { ViewWithAgenda } from './scenario-view.ts';
 
 const PLACES_MAX = 100;
 /** Evidence names at most this many faults one by one. */
@@ -62,7 +63,7 @@ interface CaseOptions {
   /** Undefined for a scenario of the module. */
   readonly registration: Registration | undefined;
   readonly run: RunView;
-  readonly view: FullScenarioView;
+  readonly view: ViewWithAgenda;
   readonly checks: ScenarioChecks;
   /** Undefined until a scenario has caused a failover in the service of this name. */
   knownReplicas(name: string): Replicas | undefined;
@@ -73,7 +74,7 @@ interface CaseOptions {
 export class ScenarioCase {
   readonly scenario: FullScenario<ScenarioPlace>;
   readonly registration: Registration | undefined;
-  readonly view: FullScenarioView;
+  readonly view: ViewWithAgenda;
   readonly checks: ScenarioChecks;
   readonly attempts: Attempt[] = [];
   readonly #options: CaseOptions;

@@ -38,7 +38,9 @@ import { allowedFaults, allowedNames, declaredGoals, drawAt, hasFixedNodes, role
 import { dials, type RunView, serviceLabel } from './run-view.ts';
 import { isTask } from './schedules/maintenance.ts';
 
-export function createScenarioView(run: RunView, agenda: Agenda): FullScenarioView {
+export type ViewWithAgenda = FullScenarioView & { readonly agenda: Agenda };
+
+export function createScenarioView(run: RunView, agenda: Agenda): ViewWithAgenda {
   const { plan, system, activity } = run;
   const { seed, aims } = plan;
   const allowed = allowedNames(run);

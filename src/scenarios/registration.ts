@@ -1,5 +1,8 @@
 /** What a line of the registry says about a scenario, and what a whole group needs. `src/agenda` selects scenarios by these alone. */
-import type { Edition, FullScenario, ScenarioGroup } from '../system/index.ts';
+import type { FullScenario, FullScenarioView } from '../system/index.ts';
+
+type Edition = NonNullable<FullScenarioView['plan']['edition']>;
+type ScenarioGroup = NonNullable<FullScenarioView['agenda']>['groups'][number];
 
 /** What decides which scenarios suit a system. */
 export interface SystemShape {

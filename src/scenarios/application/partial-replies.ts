@@ -57,7 +57,7 @@ export const truncatedReplies: FullScenario<LinkView & { readonly together?: rea
  * when the next begins. A scenario that is alone has no earlier faults that show such a timer.
  */
 export function hasSleptThroughTruncations(link: LinkView, view: FullScenarioView): boolean {
-  if (!view.agenda.checksRecovery || effectiveTruncation(link, view) !== undefined) return false;
+  if (view.agenda?.checksRecovery !== true || effectiveTruncation(link, view) !== undefined) return false;
   return view.isAlone ? link.from.runs === 'worker' : longestSleepMs(link.from, view) > 0;
 }
 

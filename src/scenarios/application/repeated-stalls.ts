@@ -103,7 +103,7 @@ export function timeForStalls(timeLimitMs: number, hasAllScenarios: boolean): nu
 }
 
 function leastStallMs({ isAlone, agenda }: FullScenarioView): number {
-  const item = agenda.items.find(({ scenario }) => scenario === repeatedStalls.name);
+  const item = agenda?.items.find(({ scenario }) => scenario === repeatedStalls.name);
   const extraMs = item?.state === 'selected' ? item.extraMs : undefined;
   const allMs = isAlone ? ALL_STALLS_MS : (extraMs ?? 0);
   return Math.min(COMMON_TIMEOUT_MS + AFTER_GIVING_UP_MS, Math.max(STALL_MIN_MS, Math.round(allMs / STALL_COUNT)));

@@ -60,7 +60,7 @@ export const brokenLink: FullScenario<Place> = {
  * the next request comes. Plans of earlier releases keep their short waits, so that they replay.
  */
 function mayBeBackingOff(link: LinkView, view: FullScenarioView): boolean {
-  if (!view.agenda.checksRecovery) return false;
+  if (view.agenda?.checksRecovery !== true) return false;
   const { from, to } = link;
   const last = view.faults('reset').findLast(({ step }) => step.kind === 'reset' && step.from === to.target() && step.to === from.target());
   return last !== undefined && brokenOn(link, last).length === 0;
