@@ -2,6 +2,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import type { RunVerdict } from '../../../src/core/index.ts';
 import { runCli } from '../support/test-cli.ts';
 import { makeProject } from '../support/test-own-project.ts';
 
@@ -68,12 +69,13 @@ it('shrinks the failure to the stalls', async () => {
   expect(code).toBe(0);
 });
 
-it('leaves a suite that names its faults as it was', async () => {
+it('leaves a suite that names its faults as it was, and names the stalls as left out', async () => {
   const nemesis = { faults: ['partition-isolate', 'pause'], scenarios: true };
   const suite = { name: 'named', system: system('timeout', 4, 1500), timeLimit: '20s', nemesis };
   writeFileSync(join(path, 'named.yaml'), JSON.stringify(suite));
   await runCli(path, 'run', 'named.yaml', ...simulated, '--seed', '1', '--results', 'named');
-  const verdict = readFileSync(join(path, 'named/latest/verdict.json'), 'utf8');
-  expect(verdict).toContain('dependency-stall');
-  expect(verdict).not.toContain('repeated-stalls');
+  const { faults, scenarios }: RunVerdict = JSON.parse(readFileSync(join(path, 'named/latest/verdict.json'), 'utf8'));
+  expect(JSON.stringify(faults)).toContain('dependency-stall');
+  expect(JSON.stringify(faults)).not.toContain('repeated-stalls');
+  expect(scenarios?.filter(({ scenario }) => scenario === 'repeated-stalls')).toMatchObject([{ state: 'not-selected', spans: [] }]);
 });
