@@ -12,6 +12,7 @@ export function whyPlainDisks(verdict: RunVerdict, plan: Plan): string | undefin
   const { outcome, code, reason = '', expected } = verdict;
   if (outcome === 'pass' || expected === true) return undefined;
   if (outcome === 'violation' && (hasWrongAnswer(verdict, plan) || failedAfterPowerCut(verdict))) return undefined;
+  if (outcome === 'inconclusive' && lacksItsScenario(verdict, plan)) return undefined;
   if (code === diskLacks) return asClause(reason);
   const how = outcome === 'violation' ? 'failed before any power cut' : `was ${outcome}`;
   return `a first try on FUSE disks ${how}: ${asClause(explainOutcome(verdict).headline)}`;
@@ -27,6 +28,12 @@ function hasWrongAnswer({ results }: RunVerdict, plan: Plan): boolean {
     if (verdict !== 'invalid') return false;
     return findings.length === 0 ? plan.checkers.includes(checker) : findings.some((each) => isWrongAnswer(checker, each, plan));
   });
+}
+
+/** No disk gives a system what the scenario of this run needs. */
+function lacksItsScenario({ scenarios = [] }: RunVerdict, { aims }: Plan): boolean {
+  const results = scenarios.filter(({ scenario }) => scenario === aims?.only?.name);
+  return results.length > 0 && results.every(({ state }) => state === 'unavailable');
 }
 
 /** A plain run could not confirm such a failure, and until the power cut the nodes have worked on these disks. */

@@ -79,7 +79,7 @@ const LOOK_MS: Ms = 250;
 /** A simulation of up to this length has its verdict within seconds, so its findings are not announced before. */
 const SHORT_SIMULATION_MS: Ms = 120_000;
 
-const ADVICE_ON_PLAIN_DISKS = 'For power cuts, let the system run on FUSE disks (docs/guides/disks.md), or run as root';
+const ADVICE_ON_PLAIN_DISKS = 'For power cuts, the system must work on FUSE disks. docs/guides/disks.md says what they lack';
 
 /** A run that goes on. Only one in a worker process has its folder here, and whether its load has begun. */
 interface ActiveRun extends Attempt {

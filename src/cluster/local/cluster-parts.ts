@@ -20,6 +20,7 @@ import {
 import { type Credentials, createLinkTable, type LinkTable, type ServiceCredentials } from '../../network/index.ts';
 import type { ClusterObserver } from '../cluster.ts';
 import { AssertionFiles } from './assertion-files.ts';
+import { BootIds } from './boot-ids.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { callBack, createDrive, type Drive } from './drive.ts';
 import { withFuseDisks } from './fuse-disks.ts';
@@ -94,6 +95,7 @@ interface Bookkeeping extends Omit<LocalClusterOptions, 'machines'> {
   readonly sharedMemory: SharedMemory;
   readonly portPool: PortPool;
   readonly outages: Outages;
+  readonly bootIds: BootIds;
   readonly runState: RunState;
   readonly stopTimeoutMs: Ms;
 }
@@ -145,6 +147,7 @@ function createBookkeeping({ machines: _, ...options }: LocalClusterOptions, gua
     sharedMemory: new SharedMemory((segment) => guard.segment(segment)),
     portPool: createPortPool(kept !== undefined),
     outages: new Outages(clock),
+    bootIds: new BootIds(),
     runState: kept?.state ?? {},
   };
 }

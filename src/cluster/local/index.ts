@@ -38,7 +38,7 @@ export {
   watchLag,
 } from './platform.ts';
 export { createPortPool } from './ports.ts';
-export { adviceForRefusal, commandWithPrivateMounts, hasPrivateMounts, shellWithMounts } from './private-mounts.ts';
+export { adviceForRefusal, BOOT_ID, commandWithPrivateMounts, hasPrivateMounts, shellWithMounts } from './private-mounts.ts';
 export { readVersion } from './process.ts';
 export { RUN_VARIABLE } from './process-tree.ts';
 export {

@@ -404,6 +404,7 @@ function diskCalls(open: OpenCluster): Disks {
         killed(node: NodeId) {
           outages.begin(node, 'without power', 'ended');
           open.machines?.lostPower(node);
+          open.bootIds.renew(node);
         },
         async beforeLoss() {
           for (const victim of affected) if (await open.writtenData.inspect(victim)) hasData.push(victim.node);

@@ -18,6 +18,7 @@ import {
 import type { Credentials } from '../../network/index.ts';
 import type { LateStart, NodeDeath, StartOptions } from '../cluster.ts';
 import type { AssertionFiles } from './assertion-files.ts';
+import type { BootIds } from './boot-ids.ts';
 import type { Guard } from './guard.ts';
 import type { NodeOutput } from './log-file.ts';
 import type { Machines } from './machines.ts';
@@ -55,6 +56,7 @@ export interface NodeContext {
   readonly clock: Clock;
   readonly guard: Guard;
   readonly sharedMemory?: SharedMemory;
+  readonly bootIds?: BootIds;
   /** Absent: the node runs on the harness's machine. */
   readonly machines?: Machines | undefined;
   /** The host of each node's ports. Default: 127.0.0.1. */
@@ -163,7 +165,7 @@ export function prepareCommand<Command extends NodeCommand>(command: Command, { 
 
 type SpawnContext = Pick<
   NodeContext,
-  'assertions' | 'clock' | 'clocks' | 'runId' | 'output' | 'secrets' | 'sharedMemory' | 'user' | 'machines' | 'workFolder'
+  'assertions' | 'bootIds' | 'clock' | 'clocks' | 'runId' | 'output' | 'secrets' | 'sharedMemory' | 'user' | 'machines' | 'workFolder'
 >;
 
 /** How every process of the node is spawned. To be called after its command is known, which may have brought a secret. */
@@ -179,6 +181,7 @@ export function spawnOptionsOf(node: NodeId, context: SpawnContext): Omit<SpawnO
     shownLogFile: output.shownLogFile,
     ...defined({ filter: secrets?.filter }),
     logPipe: output.lines && { folder: context.workFolder, lines: output.lines },
+    bootIdFile: context.bootIds?.fileOf(node, context.workFolder),
     wrap: machines && ((command) => machines.wrap(node, command)),
     // The library of the clocks was built for this machine's C library.
     environment: ({ image }) => ({

@@ -13,8 +13,10 @@ import { findSystemProgram } from './system-programs.ts';
 const INSIDE_VARIABLE = 'FAULTLINE_MOUNTS';
 const PROBE_MAX_MS: Ms = 30_000;
 
+export const BOOT_ID = '/proc/sys/kernel/random/boot_id';
+
 /** Each program, and Debian's package of it. */
-const packageOf = { unshare: 'util-linux', setpriv: 'util-linux', perl: 'perl-base' } as const;
+const packageOf = { unshare: 'util-linux', setpriv: 'util-linux', mount: 'mount', env: 'coreutils', perl: 'perl-base' } as const;
 
 /** The result of `tryPrivateMounts`: privileges do not change while this process lives. */
 let possible: true | string | undefined;
@@ -44,6 +46,17 @@ export function withoutCapabilities({ file, args }: ProgramCommand): ProgramComm
   return { file: pathOf('setpriv'), args: ['--inh-caps=-all', '--', file, ...args] };
 }
 
+/**
+ * The command that runs this one with the content of a file as its boot id. Only a process with private mounts can start it. A shell would
+ * drop variables like `discovery.type`, so Perl mounts the file. With `-t`, it ignores the program's own settings for Perl.
+ */
+export function withBootId(file: string, command: ProgramCommand): ProgramCommand {
+  const script = `no warnings; delete $ENV{PERL_BADLANG}; system(splice @ARGV, 0, 5) == 0 or exit 1; exec { $ARGV[0] } @ARGV or die "$ARGV[0]: $!\\n"`;
+  const mount = [pathOf('mount'), '--no-mtab', '--bind', file, BOOT_ID];
+  const perl = [pathOf('env'), 'PERL_BADLANG=0', pathOf('perl'), '-t', '-e', script, '--', ...mount];
+  return { file: pathOf('unshare'), args: ['--mount', '--propagation=slave', '--', ...perl, command.file, ...command.args] };
+}
+
 /** The command line that gives the user a shell with the mounts of this process. */
 export function shellWithMounts(): string {
   return `nsenter --target ${process.pid}${isRoot() ? '' : ' --user --preserve-credentials'} --mount`;
@@ -65,10 +78,16 @@ function tryPrivateMounts(): true | string {
   }
   const nothing = ['/bin/sh', '-c', ''];
   const failure = failureOf(commandWithPrivateMounts(nothing));
-  if (failure === undefined) return canMountFuse();
+  if (failure === undefined) return canMountFuse() === true ? tryBootId() : canMountFuse();
   const refusal = failureOf(inMountNamespace(nothing));
   if (refusal === undefined) return `FUSE disks need a seccomp filter that reports syncs, which cannot be installed (${failure})`;
   return `FUSE disks need namespaces, which cannot be created (${refusal}). ${adviceForRefusal(refusal, 'mnt')}`;
+}
+
+function tryBootId(): true | string {
+  const { file, args } = withBootId(process.execPath, { file: '/bin/sh', args: ['-c', ''] });
+  const failure = failureOf(commandWithPrivateMounts([file, ...args]));
+  return failure === undefined || `a node needs a new boot id after a power cut, and ${BOOT_ID} cannot be replaced (${failure})`;
 }
 
 function failureOf({ file, args }: ProgramCommand): string | undefined {

@@ -23,7 +23,7 @@ import { openLogPart, readLastLines, readTail } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
 import { accessibleWorkingFolder, type NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
-import { withoutCapabilities } from './private-mounts.ts';
+import { withBootId, withoutCapabilities } from './private-mounts.ts';
 import { hasMark, isOfRun, MARK_VARIABLE, NODE_VARIABLE, newMark, ProcessTree, RUN_VARIABLE, send, withLimitMark } from './process-tree.ts';
 import { isListening, readChildren, readStartTime } from './procfs.ts';
 import type { SharedMemory } from './shared-memory.ts';
@@ -93,6 +93,8 @@ export interface SpawnOptions {
   readonly user?: NodeUser | undefined;
   /** Returns the command that runs the program on the node's own machine. It then also changes the user. */
   readonly wrap?: ((command: NodeCommand) => ProgramCommand) | undefined;
+  /** Has the boot id that the process sees instead of the kernel's. */
+  readonly bootIdFile?: string | undefined;
   /** If given, the harness writes its standard input and reads its standard output, through pipes that it makes in this folder. */
   readonly pipeFolder?: string | undefined;
   /** Whether a process runs on the node's own machine. Such a process belongs to this program if it has lost all marks of the run. */
@@ -110,10 +112,11 @@ export interface SpawnOptions {
  * code 0 while the node starts or while a descendant listens, the node lives as long as any descendant.
  */
 export function spawnProcess(options: SpawnOptions): NodeProcess {
-  const { node, clock, command, runId, logFile, shownLogFile = logFile, filter, heading, sharedMemory, user } = options;
+  const { node, clock, command, runId, logFile, shownLogFile = logFile, filter, heading, sharedMemory, user, bootIdFile } = options;
   const mark = newMark(runId);
   const { cwd, env = {}, ...program } = commandToSpawn(options, { [RUN_VARIABLE]: runId, [NODE_VARIABLE]: node, [MARK_VARIABLE]: mark });
-  const { file, args } = withLimitMark(withoutCapabilities(program), mark);
+  const unprivileged = withoutCapabilities(program);
+  const { file, args } = withLimitMark(bootIdFile === undefined ? unprivileged : withBootId(bootIdFile, unprivileged), mark);
   const log = openLogPart(logFile, heading, options.logPipe?.lines);
   const logPipe = options.logPipe && openLogPipe({ ...options.logPipe, name: node, user, log: log.fd });
   // execa accepts any descriptor, but its types list only the first few.

@@ -5,6 +5,7 @@
  * An ordinary user has only one id. A nested user namespace shows it as the container's user, who therefore seems to own every file.
  */
 import { randomUUID } from 'node:crypto';
+import { BOOT_ID } from '../local/index.ts';
 import { AT_FDCWD, fork, ignoringChangesOfIds, type SystemCall } from './system-calls.ts';
 
 export interface Binding {
@@ -35,8 +36,6 @@ const MS_REC = 16_384;
 const MNT_DETACH = 2;
 const AT_REMOVEDIR = 0x200;
 const S_IFREG = 0o10_0000;
-
-export const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
 const devices = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
 const links = { fd: '/proc/self/fd', stdin: '/proc/self/fd/0', stdout: '/proc/self/fd/1', stderr: '/proc/self/fd/2', ptmx: 'pts/ptmx' };

@@ -149,6 +149,27 @@ describe.skipIf(possible !== true)('a default run of an ordinary user', () => {
     expect(verdict.note).toContain('failed before any power cut');
   });
 
+  it('gives a node a new boot id after a power cut, and keeps its variables and capabilities', async () => {
+    const atStart = `
+      const bootId = fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+      const [capabilities] = /CapPrm.*/.exec(fs.readFileSync('/proc/self/status', 'utf8'));
+      const variables = Object.keys(process.env).sort();
+      fs.appendFileSync(${JSON.stringify(join(project.folder, 'boots'))}, JSON.stringify([bootId, capabilities, variables]) + '\\n')`;
+    const verdict = await runOnce(writeStore({ atStart }, withPowerCuts));
+    const lines = project.read('boots').trim().split('\n');
+    const boots = lines.map((line) => JSON.parse(line));
+    expect(verdict.outcome).toBe('pass');
+    expect(boots.length).toBeGreaterThan(2);
+    expect(new Set(boots.map(([bootId]) => bootId)).size).toBe(boots.length);
+    for (const [, ...rest] of boots) expect(rest).toEqual(boots[0].slice(1));
+  });
+
+  it('does not start again for a scenario that the system cannot have', async () => {
+    const verdict = await runOnce(writeStore({}), '--scenario', 'interrupted-compaction');
+    expect(verdict.outcome).toBe('inconclusive');
+    expect(verdict.note ?? '').not.toContain('plain disks');
+  });
+
   it('counts a crash after a power cut', async () => {
     const atStart = `
       const [marker, state] = [dataFolder + '.started', dataFolder + '/state'];
