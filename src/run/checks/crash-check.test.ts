@@ -44,6 +44,13 @@ it('says which of several power cuts removed the bytes', () => {
   expect(checkCrashes([death(3)], cuts, [died(3, 3000)]).findings[0]?.message).toContain('(f2). f1: n1 lost 15 bytes of log');
 });
 
+it('suspects a fault of the module, but no pause of the load', () => {
+  const messageAfter = (kind: string) =>
+    checkCrashes([death(1)], [fault('f1', kind as FaultReport['kind'], 100)], [died(1, 3000)]).findings[0]?.message;
+  expect(messageAfter('compact')).toContain("perhaps compact, a fault of the system's module");
+  expect(messageAfter('pause-load')).toBe('Nothing in this run had stopped n1.');
+});
+
 it('says nothing about a disk that no fault has affected', () => {
   const { findings } = checkCrashes([death(1)], [fault('f1', 'kill', 100)], [died(1, 3000)]);
   expect(findings.map(({ message }) => message)).toEqual(['Nothing in this run had stopped n1.']);

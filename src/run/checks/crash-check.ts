@@ -96,7 +96,8 @@ export function withUnclearExit(result: CheckerResult, exit: string | undefined)
 
 /** A fault that a user's module defines may do anything to a node, so the finding names it. */
 function blamed(node: NodeId, faults: readonly FaultReport[]): string {
-  const own = new Set(faults.flatMap(({ kind, target }) => (isReservedKind(kind) || !target.includes(node) ? [] : [kind])));
+  const isOurs = (kind: string): boolean => isReservedKind(kind) || faultKindOf(kind)?.acts?.on === 'load';
+  const own = new Set(faults.flatMap(({ kind, target }) => (isOurs(kind) || !target.includes(node) ? [] : [kind])));
   return own.size === 0
     ? 'Nothing in this run'
     : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's module,`;
