@@ -41,7 +41,7 @@ export function adviceFor(reasons: readonly LeftOutReason[], agenda: Agenda, pla
   if (has('no-failover')) return 'If a majority of three or more nodes serves alone, declare `whoServes: majority`';
   const [option] = reasons.flatMap((reason) => contradictingOptions[reason] ?? []);
   const [what, options] = has('on-request') ? ['For silent connections', SILENT_OPTIONS] : [goal, '--scenario all'];
-  if (option !== undefined) return `${what}, run the system or suite with ${options}, and without ${option}`;
+  if (option !== undefined) return `${what}, run the system or suite with ${options}, and without any ${option}`;
   if (has('on-request')) return `${what}, use ${options}`;
   if (has('no-partition') && reasons.length === 1) return adviceForPartitions(agenda);
   if (!reasons.every((reason) => settings.includes(reason))) return `${goal}, use --scenario all`;

@@ -74,8 +74,8 @@ function following(advice: string, { system, suite, flags }: Command): Command[]
   // `--world namespaces` would start this process again. No agenda depends on it.
   const [, scenario] = /--scenario ([\w-]+)/.exec(advice) ?? [];
   if (scenario !== undefined) {
-    const nemesis = says('without --nemesis') ? undefined : flags.nemesis;
-    const explore = says('without --explore') ? undefined : flags.explore;
+    const nemesis = says('without any --nemesis') ? undefined : flags.nemesis;
+    const explore = says('without any --explore') ? undefined : flags.explore;
     commands.push({ system, suite, flags: { ...flags, scenario, nemesis, explore } });
   }
   const [, timeLimit] = /raise the time limit to ([\d.]+) s/.exec(advice) ?? [];
