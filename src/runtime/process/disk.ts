@@ -1,4 +1,4 @@
-import { constants, mkdirSync, read, readdirSync } from 'node:fs';
+import { constants, mkdirSync, read, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { getOrInsert } from '../../core/index.ts';
@@ -205,6 +205,8 @@ class FolderDisk implements RealDisk {
 
   #keep(file: string, generation: number): void {
     if (this.#notesFolder === undefined || this.#links.some((link) => link.generation === generation)) return;
+    // A data folder that is a mount is a disk that undoes unsynced renames itself, and no link can leave it.
+    if (statSync(this.#folder).dev !== statSync(this.#notesFolder).dev) return;
     this.#calls.link(join(this.#folder, file), join(this.#notesFolder, linkName(file, generation)));
     this.#links.push({ file, generation });
   }

@@ -90,6 +90,19 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
     expect(JSON.parse(read(cwd, 'verdict.json')).note).toContain('n1 halted after a fault had made the disk fail');
   });
 
+  it('passes the reference Raft when a snapshot replaces its log', async () => {
+    const faults = [
+      { kind: 'slow-disk', target: 'n1', latency: '5ms', on: response(20), for: '100ms' },
+      { kind: 'snapshot', target: 'n1', on: response(60), for: '100ms' },
+      { kind: 'power-cut', target: 'n1', on: response(120), for: '10ms' },
+    ];
+    const { cwd, args } = prepare({ system: 'raft', nemesis: { schedule: faults } });
+    await runUntilProven(cwd, args);
+    const verdict = JSON.parse(read(cwd, 'verdict.json'));
+    expect(verdict.checkers).toMatchObject({ crashes: { verdict: 'valid' }, linearizability: { verdict: 'valid' } });
+    expect(verdict.faults.map(({ state }: { state: string }) => state)).toEqual(['in-force', 'in-force', 'in-force']);
+  });
+
   it('finds a retried fsync', async () => {
     const schedule = [
       { kind: 'failed-fsync', target: 'n1', on: response(20), until: response(80) },
