@@ -13,8 +13,11 @@ import type { RunFlags } from './options.ts';
 import { planSimulated } from './test-planning.ts';
 
 const folder = makeFolder();
-afterAll(() => folder.remove());
-vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+const warnings = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+afterAll(() => {
+  warnings.mockRestore();
+  folder.remove();
+});
 
 function write(name: string, content: object): string {
   writeFileSync(join(folder.path, name), JSON.stringify(content));
