@@ -23,6 +23,7 @@ import {
 } from '../core/index.ts';
 import { explainOutcome, failedNodeLines, stepLines } from '../report/index.ts';
 import { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, openSystems, phasesAfterCrash, resolvePlan, runLocally, stepsOf } from '../run/index.ts';
+import { IsolatedNodes } from './isolated-nodes.ts';
 import { checkExitCodes } from './program.ts';
 import { CHECK_PID_MAX, DATA_FOLDER, SANDBOX_FOLDER, TEMPORARY_FOLDER } from './sandbox.ts';
 
@@ -40,6 +41,8 @@ type Line = Partial<ClientEvent> & {
   readonly durableNodes?: readonly NodeId[];
   /** With `isBootstrapped`: the names of an application's actions. */
   readonly actions?: readonly string[];
+  /** The nodes that faults have taken out of service, whenever they change. */
+  readonly isolated?: readonly NodeId[];
   /** The module's `state`, whenever it has changed. */
   readonly state?: RunState;
 };
@@ -119,6 +122,7 @@ function record(): Promise<RunVerdict> {
   const { operations, invariants } = expansion.workload;
   const actions = invariants === undefined ? [] : Object.keys(operations).filter((name) => operations[name]?.readOnly !== true);
   const [first, ...others] = expansion.system.services;
+  const isolated = new IsolatedNodes(recorded.system, expansion.system.catalog.faults);
   return runLocally({
     ...expansion,
     ...common,
@@ -128,6 +132,7 @@ function record(): Promise<RunVerdict> {
       if (isClientEvent(event)) print({ ...event, isChange: expansion.workload.operations[event.f]?.readOnly !== true });
       else if (event.f === 'phase' && isJsonObject(event.value) && event.value['name'] === 'safety')
         print({ isBootstrapped: true, durableNodes, actions });
+      else if (isolated.note(event)) print({ isolated: isolated.nodes() });
     },
   });
 }
@@ -147,6 +152,7 @@ function check(plan: Plan, kind: 'kill' | 'power-cut'): Promise<RunVerdict> {
       kind,
       events,
       isBootstrapped: lines.some(({ isBootstrapped }) => isBootstrapped),
+      isolated: lines.findLast(({ isolated }) => isolated)?.isolated ?? [],
     }),
   });
 }

@@ -43,6 +43,8 @@ export interface BeforeCrash {
   readonly kind: 'kill' | 'power-cut';
   readonly events: readonly ClientEvent[];
   readonly isBootstrapped: boolean;
+  /** The nodes that a fault of the recording had taken out of service. Nobody ends that fault, so they may stay out. */
+  readonly isolated: readonly NodeId[];
 }
 
 /** Each step may take the plan's `readyTimeoutMs`. */
@@ -100,6 +102,8 @@ class Recovery {
   readonly #threads: ClientThread[];
   readonly #deaths: NodeDeath[] = [];
   readonly #limitMs: Ms;
+  /** The isolated nodes that have failed to serve. Nothing more is asked of them. */
+  readonly #leftOut = new Set<NodeId>();
   #crash: FaultReport;
   #isOver = false;
 
@@ -128,9 +132,12 @@ class Recovery {
     this.#threads = openThreads({ ...options, workload: continuing(workload, plan, before.events), firstProcess });
     cluster.observe({
       failed: (error) => this.end(error),
-      finished: (node) =>
-        this.end(new FaultlineError('node-finished', `${node} ended with exit code 0. If it runs once, give its service \`job: true\`.`)),
+      finished: (node) => {
+        if (this.#leaveOut(node)) return;
+        this.end(new FaultlineError('node-finished', `${node} ended with exit code 0. If it runs once, give its service \`job: true\`.`));
+      },
       died: (death) => {
+        if (this.#leaveOut(death.node)) return;
         this.#deaths.push(death);
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.end();
@@ -144,16 +151,16 @@ class Recovery {
     if (clientProgram !== undefined) await promised((done) => clientProgram.whenReady(done));
     this.#crash = { ...this.#crash, endedAtMs: cluster.clock.now() };
     recorder.nemesis('fault-end', { id: this.#crash.id, state: 'in-force' });
-    if (plan.workload.invariants === undefined) await this.#read();
-    await this.#write();
+    if (plan.workload.invariants === undefined) await this.#orWithoutIsolated(() => this.#read());
+    await this.#orWithoutIsolated(() => this.#write());
     recorder.nemesis('phase', { name: 'heal' });
     // A service stops before those that it needs.
     for (const { nodes } of servicesOf(plan.system).toReversed())
-      await Promise.all(nodes.map((node) => promised((done) => processesOf(cluster).stop(node, done))));
+      await Promise.all(this.#inService(nodes).map((node) => promised((done) => processesOf(cluster).stop(node, done))));
     await this.#start(true, 'second');
     await this.#sleep(plan.phases.settleMs ?? 0);
     recorder.nemesis('phase', { name: 'final-reads' });
-    await this.#read();
+    await this.#orWithoutIsolated(() => this.#read());
   }
 
   end(error?: unknown): void {
@@ -172,16 +179,44 @@ class Recovery {
     });
   }
 
+  /** Returns whether the node may be out of service. */
+  #leaveOut(node: NodeId): boolean {
+    const isIsolated = this.#before.isolated.includes(node);
+    if (isIsolated) this.#leftOut.add(node);
+    return isIsolated;
+  }
+
+  #inService(nodes: readonly NodeId[]): NodeId[] {
+    return nodes.filter((node) => !this.#leftOut.has(node));
+  }
+
+  /** All nodes get the first try, because the fault may have had no effect yet, and the others may still need its target. */
+  async #orWithoutIsolated(step: () => Promise<void>): Promise<void> {
+    const isolated = this.#inService(this.#before.isolated);
+    try {
+      await step();
+    } catch (error) {
+      if (!(error instanceof Failure) || isolated.length === 0) throw error;
+      for (const node of isolated) this.#leaveOut(node);
+      await step();
+    }
+  }
+
   async #start(isBootstrapped: boolean, which: 'first' | 'second'): Promise<void> {
-    const { plan, cluster, system } = this.#options;
+    const { plan, cluster } = this.#options;
     const { nodes, args, config, variants } = plan.system;
     const repeated =
       (done: Done): Done =>
       (error) =>
         done(error && new FaultlineError(NOT_REPEATABLE_CODE, `an interrupted bootstrap fails when it is repeated: ${error.message}`));
+    const unlessIsolated =
+      (node: NodeId, done: Done): Done =>
+      (error) =>
+        done(error instanceof FaultlineError && error.failedNode !== undefined && this.#leaveOut(node) ? undefined : error);
     const starter: Parameters<typeof startNodes>[0] = {
-      start(node, options, done) {
-        if (nodes.includes(node)) cluster.start(node, options, done);
+      start: (node, options, done) => {
+        if (this.#leftOut.has(node)) done(undefined);
+        else if (nodes.includes(node)) cluster.start(node, options, unlessIsolated(node, done));
         else if (isBootstrapped) done(undefined);
         else cluster.start(node, options, repeated(done));
       },
@@ -195,7 +230,12 @@ class Recovery {
       const [rule, title] = what.startsWith('was not ready') ? [NO_SERVICE_RULE, 'hung'] : ['no-restart', 'failed'];
       throw new Failure(rule, `the ${which} start ${title}`, { type: 'crash', node, what, lastLines, ...defined({ why }) });
     });
-    const waiting = { cluster, system, asked: () => nodes, bound: { ms: this.#limitMs } };
+    await this.#orWithoutIsolated(() => this.#converge(which));
+  }
+
+  async #converge(which: 'first' | 'second'): Promise<void> {
+    const { plan, cluster, system } = this.#options;
+    const waiting = { cluster, system, asked: () => this.#inService(plan.system.nodes), bound: { ms: this.#limitMs } };
     const result = await new Promise<Convergence>((resolve) => awaitConvergence(waiting, resolve));
     if (result.state === 'apart')
       throw this.#noService(`the nodes did not converge after their ${which} start`, `: ${describeStatuses(result.bodies).join('; ')}`);
@@ -204,7 +244,7 @@ class Recovery {
   async #read(): Promise<void> {
     const { plan, cluster, workload, recorder } = this.#options;
     const threads = this.#threads;
-    const nodes = plan.system.nodes;
+    const nodes = this.#inService(plan.system.nodes);
     const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
     const again = threads[0]?.continuation.bind(threads[0]);
     for (const operations of rounds.filter(({ length }) => length > 0)) {
@@ -220,7 +260,7 @@ class Recovery {
   }
 
   async #write(): Promise<void> {
-    const nodes = nodesForClients(this.#options.plan.system);
+    const nodes = this.#inService(nodesForClients(this.#options.plan.system));
     let attempt = 0;
     let okCount = 0;
     await this.#until('writes did not succeed', async () => {

@@ -33,6 +33,23 @@ describe.skipIf(missing !== undefined)('faultline crash', () => {
     expect(result, result.stderr).toMatchObject({ code: 0, coveredPoints: result.points });
   });
 
+  describe('during the removal of a member', () => {
+    const module = fileURLToPath(new URL('./fixtures/removal/system.mjs', import.meta.url));
+    const crash = (variant: string) =>
+      search(folder.path, '--system', module, '--bug', variant, '--nodes', '2', '--nemesis', 'kill', '--rate', '2', ...onOneCore);
+
+    it.each(['refuses-to-start', 'exits', 'falls-behind', 'refuses-reads'])('passes if the removed node %s', async (variant) => {
+      const result = await crash(variant);
+      expect(result, result.stderr).toMatchObject({ code: 0, coveredPoints: result.points });
+    });
+
+    it.each(['stops-primary', 'stays-out'])('still fails a cluster with the bug %s', async (variant) => {
+      const result = await crash(variant);
+      expect(result, result.stderr).toMatchObject({ code: 1 });
+      expect(result.findings[0].output[0]).toMatch(/first start failed/);
+    });
+  });
+
   it('judges the history of a module with the checkers of its workload', async () => {
     const module = fileURLToPath(new URL('../../../bench/programs/durable/system.mjs', import.meta.url));
     const args = ['--system', module, '--bug', 'no-directory-fsync', '--workload', 'register', '--shard', '1/3'];
