@@ -22,8 +22,18 @@ import {
   serviceOf,
 } from '../core/index.ts';
 import { explainOutcome, failedNodeLines, stepLines } from '../report/index.ts';
-import { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, openSystems, phasesAfterCrash, resolvePlan, runLocally, stepsOf } from '../run/index.ts';
-import { IsolatedNodes } from './isolated-nodes.ts';
+import {
+  type InterruptedFaults,
+  NO_SERVICE_RULE,
+  NOT_REPEATABLE_CODE,
+  openSystems,
+  phasesAfterCrash,
+  resolvePlan,
+  runLocally,
+  stepsOf,
+  UNFINISHED_PROCEDURE_CODE,
+} from '../run/index.ts';
+import { OpenFaults } from './open-faults.ts';
 import { checkExitCodes } from './program.ts';
 import { CHECK_PID_MAX, DATA_FOLDER, SANDBOX_FOLDER, TEMPORARY_FOLDER } from './sandbox.ts';
 
@@ -41,8 +51,8 @@ type Line = Partial<ClientEvent> & {
   readonly durableNodes?: readonly NodeId[];
   /** With `isBootstrapped`: the names of an application's actions. */
   readonly actions?: readonly string[];
-  /** The nodes that faults have taken out of service, whenever they change. */
-  readonly isolated?: readonly NodeId[];
+  /** What a crash would interrupt, whenever that changes. */
+  readonly faults?: InterruptedFaults;
   /** The module's `state`, whenever it has changed. */
   readonly state?: RunState;
 };
@@ -122,7 +132,7 @@ function record(): Promise<RunVerdict> {
   const { operations, invariants } = expansion.workload;
   const actions = invariants === undefined ? [] : Object.keys(operations).filter((name) => operations[name]?.readOnly !== true);
   const [first, ...others] = expansion.system.services;
-  const isolated = new IsolatedNodes(recorded.system, expansion.system.catalog.faults);
+  const openFaults = new OpenFaults(recorded.system, expansion.system.catalog.faults);
   return runLocally({
     ...expansion,
     ...common,
@@ -132,7 +142,7 @@ function record(): Promise<RunVerdict> {
       if (isClientEvent(event)) print({ ...event, isChange: expansion.workload.operations[event.f]?.readOnly !== true });
       else if (event.f === 'phase' && isJsonObject(event.value) && event.value['name'] === 'safety')
         print({ isBootstrapped: true, durableNodes, actions });
-      else if (isolated.note(event)) print({ isolated: isolated.nodes() });
+      else if (openFaults.note(event)) print({ faults: openFaults.interrupted() });
     },
   });
 }
@@ -152,13 +162,13 @@ function check(plan: Plan, kind: 'kill' | 'power-cut'): Promise<RunVerdict> {
       kind,
       events,
       isBootstrapped: lines.some(({ isBootstrapped }) => isBootstrapped),
-      isolated: lines.findLast(({ isolated }) => isolated)?.isolated ?? [],
+      faults: lines.findLast(({ faults }) => faults)?.faults ?? { isolated: [] },
     }),
   });
 }
 
 function classifyVerdict({ outcome, code, results }: RunVerdict): keyof typeof checkExitCodes {
   if (outcome === 'pass') return 'valid';
-  if (outcome !== 'violation') return code === NOT_REPEATABLE_CODE ? 'skipped' : 'unknown';
+  if (outcome !== 'violation') return code === NOT_REPEATABLE_CODE || code === UNFINISHED_PROCEDURE_CODE ? 'skipped' : 'unknown';
   return Object.values(results).every(({ findings }) => findings.every(({ rule }) => rule === NO_SERVICE_RULE)) ? 'timeout' : 'invalid';
 }

@@ -15,7 +15,13 @@ export type { TriedStep } from './doctor/tried-step.ts';
 export { trySimulation } from './doctor/try-simulation.ts';
 export { trySystem } from './doctor/try-system.ts';
 export { type HeldNodes, type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
-export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './phases/after-crash.ts';
+export {
+  type InterruptedFaults,
+  NO_SERVICE_RULE,
+  NOT_REPEATABLE_CODE,
+  phasesAfterCrash,
+  UNFINISHED_PROCEDURE_CODE,
+} from './phases/after-crash.ts';
 export { printWarning } from './phases/print-warning.ts';
 export { attachedSystems, notAttached } from './plan/attached-system.ts';
 export { localMajorityPhaseMs, withMajorityPhase } from './plan/draw-majority.ts';

@@ -38,13 +38,22 @@ const RETRY_MS: Ms = 20;
 export const NO_SERVICE_RULE = 'no-service';
 /** The code of the error if a bootstrap or a job that the crash has interrupted fails when it is repeated. */
 export const NOT_REPEATABLE_CODE = 'bootstrap-not-repeatable';
+/** The code of the error if the nodes do not serve after the crash has interrupted a procedure. */
+export const UNFINISHED_PROCEDURE_CODE = 'unfinished-procedure';
+
+/** The faults of the recording that were open at the crash. Nobody ends them. */
+export interface InterruptedFaults {
+  /** The nodes that they had taken out of service, and that may stay out. */
+  readonly isolated: readonly NodeId[];
+  /** One of them that acts as an operator would, like a failover. The nodes may need its remaining steps. */
+  readonly procedure?: string;
+}
 
 export interface BeforeCrash {
   readonly kind: 'kill' | 'power-cut';
   readonly events: readonly ClientEvent[];
   readonly isBootstrapped: boolean;
-  /** The nodes that a fault of the recording had taken out of service. Nobody ends that fault, so they may stay out. */
-  readonly isolated: readonly NodeId[];
+  readonly faults: InterruptedFaults;
 }
 
 /** Each step may take the plan's `readyTimeoutMs`. */
@@ -170,6 +179,11 @@ class Recovery {
     for (const thread of this.#threads) thread.close();
     if (error !== undefined && !(error instanceof Failure))
       return this.#done({ ...brokenResult(error, 'the trial failed'), deaths: this.#deaths });
+    const { procedure } = this.#before.faults;
+    if (procedure !== undefined && error?.finding.rule === NO_SERVICE_RULE) {
+      const why = `the crash interrupted the fault ${procedure}, and without its remaining steps ${error.finding.title}`;
+      return this.#done(brokenResult(new FaultlineError(UNFINISHED_PROCEDURE_CODE, why), 'the trial failed'));
+    }
     const findings = error === undefined ? [] : [error.finding];
     this.#done({
       faults: [this.#crash],
@@ -181,7 +195,7 @@ class Recovery {
 
   /** Returns whether the node may be out of service. */
   #leaveOut(node: NodeId): boolean {
-    const isIsolated = this.#before.isolated.includes(node);
+    const isIsolated = this.#before.faults.isolated.includes(node);
     if (isIsolated) this.#leftOut.add(node);
     return isIsolated;
   }
@@ -192,7 +206,7 @@ class Recovery {
 
   /** All nodes get the first try, because the fault may have had no effect yet, and the others may still need its target. */
   async #orWithoutIsolated(step: () => Promise<void>): Promise<void> {
-    const isolated = this.#inService(this.#before.isolated);
+    const isolated = this.#inService(this.#before.faults.isolated);
     try {
       await step();
     } catch (error) {

@@ -1,7 +1,7 @@
 /** `faultline crash --system`. Each trial starts a cluster. */
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
 import type { CrashFinding } from '../../../src/api/index.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
@@ -47,6 +47,15 @@ describe.skipIf(missing !== undefined)('faultline crash', () => {
       const result = await crash(variant);
       expect(result, result.stderr).toMatchObject({ code: 1 });
       expect(result.findings[0].output[0]).toMatch(/first start failed/);
+    });
+
+    it('fails a cluster that then does not serve, unless an operator would have had more steps to take', async () => {
+      expect(await crash('stalls-primary')).toMatchObject({ code: 1 });
+      vi.stubEnv('REMOVAL_BY', 'control');
+      onTestFinished(() => void vi.unstubAllEnvs());
+      const doubts = [expect.stringMatching(/interrupted the fault removal, and without its remaining steps reads were not answered/)];
+      expect(await crash('stalls-primary')).toMatchObject({ code: 2, findings: [], doubts });
+      expect(await crash('stops-primary')).toMatchObject({ code: 1 });
     });
   });
 
