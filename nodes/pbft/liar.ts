@@ -52,6 +52,8 @@ export class Liar implements ProtocolNode<Message> {
   readonly #sent: Message[] = [];
   /** The digest that each replica was sent as the proposal for a slot of a view, if it is not the one that the replica inside has. */
   readonly #told = new Map<string, string>();
+  /** The votes of others with which it has agreed since it was last told how to lie. */
+  readonly #agreed = new Set<string>();
 
   constructor(env: Env<Message>, requestTimeoutMs: number, create: (env: Env<Message>) => ProtocolNode<Message>) {
     this.#env = env;
@@ -75,8 +77,11 @@ export class Liar implements ProtocolNode<Message> {
     this.#inner.message(from, message);
   }
 
-  /** Votes for the same batch as the other replica. */
+  /** Votes for the same batch as the other replica. It does so once, or two such liars would answer each other for ever. */
   #agree(other: NodeId, { view, slot, digest }: Proposal): void {
+    const vote = `${other} ${view} ${slot} ${digest}`;
+    if (this.#agreed.has(vote)) return;
+    this.#agreed.add(vote);
     const signature = this.#env.signatures.sign(statements.prepare(view, slot, digest));
     this.#env.send(other, { type: 'prepare', view, slot, digest, signature });
     this.#env.send(other, { type: 'commit', view, slot, digest });
@@ -98,6 +103,7 @@ export class Liar implements ProtocolNode<Message> {
     if (begin !== undefined) this.#lies.push(lie);
     // After a restart there is nothing to end.
     else if (this.#lies.includes(lie)) this.#lies.splice(this.#lies.indexOf(lie), 1);
+    this.#agreed.clear();
     if (!this.#lies.includes('twins')) this.#twin = undefined;
     else if (this.#twin === undefined) this.#startTwin();
     const as = this.#lie ?? null;
