@@ -75,6 +75,8 @@ interface Wanted {
 
 interface Members extends Wanted {
   readonly isChanging: boolean;
+  /** Members that cannot help to commit a write until they have caught up. */
+  readonly behind: readonly NodeId[];
 }
 
 /** `becomes`: what the node becomes that no longer votes; `learners`: and with it others, up to a minority. */
@@ -98,14 +100,14 @@ function withoutVoter(description: string, becomes: 'removed' | 'learner' | 'lea
     begin: {
       reads: '/admin/members',
       change(node, answer, up) {
-        const { voters, learners, index } = readMembers(answer);
+        const { voters, learners, index, behind } = readMembers(answer);
         const count = isMinority ? Math.floor((voters.length - 1) / 2) : 1;
         const first = voters.indexOf(node);
         const leaving = [...voters, ...voters].slice(first, first + count);
         const others = voters.filter((voter) => !leaving.includes(voter));
         // The others must do without these nodes, which must be there to come back.
-        const canDecide =
-          leaving.every((voter) => up.includes(voter)) && 2 * others.filter((voter) => up.includes(voter)).length > others.length;
+        const able = others.filter((voter) => up.includes(voter) && !behind.includes(voter));
+        const canDecide = leaving.every((voter) => up.includes(voter)) && 2 * able.length > others.length;
         if (first < 0 || count === 0 || !canDecide) return undefined;
         return become({ voters: others, learners: becomes === 'removed' ? learners : [...learners, ...leaving], index });
       },
@@ -131,9 +133,15 @@ function nextStepOfJoining(node: NodeId, answer: Json): Request | undefined {
 }
 
 function readMembers(answer: Json): Members {
-  const { voters, learners, index, isChanging = false } = isJsonObject(answer) ? answer : {};
+  const { voters, learners, index, isChanging = false, behind } = isJsonObject(answer) ? answer : {};
   if (Array.isArray(voters) && Array.isArray(learners) && typeof index === 'number')
-    return { voters: voters.map(String), learners: learners.map(String), index, isChanging: isChanging === true };
+    return {
+      voters: voters.map(String),
+      learners: learners.map(String),
+      index,
+      isChanging: isChanging === true,
+      behind: Array.isArray(behind) ? behind.map(String) : [],
+    };
   throw new Error(`expected the members { voters, learners, index }, got ${JSON.stringify(answer)}`);
 }
 

@@ -9,6 +9,8 @@ import type { RaftState } from './state.ts';
 import type { Snapshot } from './storage.ts';
 
 const noEntries: readonly never[] = [];
+/** A peer that lacks more entries than this needs many round trips before it can help to commit a new one. */
+const FAR_BEHIND_ENTRIES = 1000;
 
 /** Callbacks for the progress of a leader. */
 export interface LeaderListener {
@@ -85,6 +87,13 @@ export class Leader {
   /** The peer's log is known to match up to this index. */
   matchIndexOf(peer: NodeId): number {
     return this.#peers.get(peer)?.matchIndex ?? 0;
+  }
+
+  /** The peers that need a snapshot, or more than `FAR_BEHIND_ENTRIES` entries that were not sent yet. */
+  peersFarBehind(): NodeId[] {
+    const { log } = this.#state;
+    const limit = Math.max(log.base.index, log.lastIndex - FAR_BEHIND_ENTRIES);
+    return [...this.#peers].filter(([, peer]) => peer.nextIndex <= limit).map(([node]) => node);
   }
 
   /** Whether the peer has answered within the longest election timeout. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Json, Response } from '../../src/core/index.ts';
+import type { Json, LeaderRequest, Response } from '../../src/core/index.ts';
+import { raftFaults } from './faults.ts';
 import { TestWorld } from './test-world.ts';
 
 function call(world: TestWorld, node: string, method: string, path: string, body?: Json): Response | undefined {
@@ -111,6 +112,26 @@ describe('changes of the members', () => {
       results.add(members()?.voters.length ?? 0);
     }
     expect([...results].sort()).toEqual([3, 4]);
+  });
+
+  it('are not begun by a fault while the remaining voters need one that waits for a snapshot', () => {
+    const { world, leader } = begin(5);
+    const [behind = '', current = ''] = ['n1', 'n2', 'n3'].filter((node) => node !== leader);
+    const removalOf = (node: string) => {
+      const fault = raftFaults['member-removal']?.begin as LeaderRequest;
+      return fault.change(node, call(world, leader, 'GET', fault.reads)?.body ?? null, world.nodes);
+    };
+    world.cut(leader, behind);
+    for (let i = 0; i < 40; i += 1) expect(call(world, leader, 'PUT', '/kv/a', { value: i })?.status).toBe(200);
+    world.run(2000);
+    expect(call(world, leader, 'GET', '/admin/members')?.body).toMatchObject({ behind: [behind] });
+    expect(removalOf(current)).toBeUndefined();
+    expect(removalOf(behind)).toMatchObject({ method: 'POST' });
+
+    world.healLinks();
+    world.run(3000);
+    expect(call(world, leader, 'GET', '/admin/members')?.body).not.toHaveProperty('behind');
+    expect(removalOf(current)).toMatchObject({ method: 'POST' });
   });
 
   it('are refused if a new voter cannot be reached, if another change is under way, or if they make no sense', () => {

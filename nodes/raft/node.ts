@@ -146,14 +146,17 @@ export class RaftNode implements ProtocolNode<Message> {
 
   /**
    * `POST /admin/transfer` with `{"to": "n2"}` or `{}`, `POST /admin/snapshot`, and `POST /admin/members` with all members that the cluster
-   * shall have, like `{"voters": ["n1", "n2", "n3"], "learners": ["n4"]}`. They answer when it is done. `GET /admin/members` shows the members;
-   * a change that repeats the `index` shown there is refused if somebody else has changed them since. A snapshot with
-   * `{"dropLog": true}` keeps none of its entries for followers that are behind.
+   * shall have, like `{"voters": ["n1", "n2", "n3"], "learners": ["n4"]}`. They answer when it is done. `GET /admin/members` shows the members,
+   * and on the leader those that are far `behind`. A change that repeats the `index` shown there is refused if somebody else has changed
+   * them since. A snapshot with `{"dropLog": true}` keeps none of its entries for followers that are behind.
    */
   #administer(id: RequestId, { method, path, body }: Request): void {
     const answer = (status: number, content: JsonObject) => this.#env.reply(id, { status, body: content });
     const refuse = (status: number, error: string, message: string) => this.#env.reply(id, errorResponse(status, error, message));
-    if (path === '/admin/members' && method === 'GET') return answer(200, this.#members());
+    if (path === '/admin/members' && method === 'GET') {
+      const behind = this.#leader.peersFarBehind();
+      return answer(200, { ...this.#members(), ...(behind.length > 0 ? { behind } : {}) });
+    }
     if (method !== 'POST') return refuse(405, 'method-not-allowed', `${method} ${path}: use POST`);
     if (path === '/admin/members') {
       const wanted = this.#readWanted(body);
@@ -245,6 +248,7 @@ export class RaftNode implements ProtocolNode<Message> {
 
   status(): JsonObject {
     const { term, role, leader, commitIndex, appliedIndex, machine, log, snapshot, statistics } = this.#state;
+    const { missingParts } = this.#snapshots;
     return {
       node: this.#env.node,
       role,
@@ -256,6 +260,7 @@ export class RaftNode implements ProtocolNode<Message> {
       keys: machine.size,
       log: { entries: log.lastIndex, bytes: log.bytes, lastTerm: log.lastTerm, first: log.base.index + 1, latest: log.latest(5) },
       snapshotIndex: snapshot?.index ?? 0,
+      ...(missingParts === undefined ? {} : { missingSnapshotParts: missingParts }),
       members: this.#members(),
       ...statistics,
       ...(role === 'leader' ? { peers: this.#leader.peers() } : {}),

@@ -154,6 +154,12 @@ export class Snapshots {
     for (let i = 0; i < PARALLEL_READS; i += 1) next();
   }
 
+  /** How many parts of a leader's snapshot are still to come; undefined if none is being received. */
+  get missingParts(): number | undefined {
+    const receiving = this.#receiving;
+    return receiving === undefined ? undefined : receiving.partCount - receiving.nextPart + 1;
+  }
+
   /** Handles a part of the snapshot of the current leader. */
   receive(leader: NodeId, message: SnapshotMessage): void {
     const { last, part, partCount, bytes } = message;

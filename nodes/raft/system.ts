@@ -90,6 +90,7 @@ const described = defineSystem({
   // A lease counts on clocks that measure time alike.
   tolerates: (kind, { leaseReads }) => kind !== 'clock' || leaseReads !== true,
   converged,
+  backlog,
   describeStatus,
   describeApart,
 });
@@ -229,6 +230,12 @@ function numberOrZero(value: Json | undefined): number {
 /** Whether all nodes answer, agree on the leader, and have applied the same index with the same result. */
 function converged(bodies: ReadonlyMap<NodeId, Json>): boolean {
   return bodies.size > 0 && describeApart(bodies) === undefined;
+}
+
+/** Each part of a snapshot takes a round trip and a sync. So a large state in small parts needs longer than any fixed bound. */
+function backlog(bodies: ReadonlyMap<NodeId, Json>): number {
+  const missing = [...bodies.values()].filter(isJsonObject).map((status) => numberOrZero(status['missingSnapshotParts']));
+  return missing.reduce((sum, parts) => sum + parts, 0);
 }
 
 /** Describes the first difference between the nodes. A difference is checked before those that it can cause. */
