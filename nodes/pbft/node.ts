@@ -98,7 +98,7 @@ export class PbftNode implements ProtocolNode<Message> {
 
   /** The votes of earlier boots are on disk. They are repeated when others need them. */
   #recallVotes(): void {
-    const { view, isActive, slots, stable, newView } = this.#log;
+    const { view, isActive, slots, stable, newView, begunAfter } = this.#log;
     if (!isActive) return;
     const { node, signatures } = this.#env;
     const current = slots.filter(({ proposal }) => proposal?.view === view);
@@ -109,7 +109,8 @@ export class PbftNode implements ProtocolNode<Message> {
     }
     // The view may have begun so shortly before the crash that these were not on disk yet.
     const kept = (newView?.proposals ?? []).filter(({ slot }) => slot > stable.slot);
-    this.#proposed = Math.max(stable.slot, ...[...current.map(({ number }) => number), ...kept.map(({ slot }) => slot)]);
+    // The view may also have begun after a checkpoint that this replica has not fetched yet.
+    this.#proposed = Math.max(stable.slot, begunAfter, ...[...current.map(({ number }) => number), ...kept.map(({ slot }) => slot)]);
     for (const proposal of kept) if (this.#log.find(proposal.slot)?.proposal?.view !== view) this.#accept(proposal);
   }
 

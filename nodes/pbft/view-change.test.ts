@@ -1,7 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import type { Disk, Env } from '../../src/runtime/index.ts';
 import { keyedHashes } from '../../src/runtime/signatures.ts';
-import { type Checkpoint, type Message, type NewView, type Prepared, type Signed, statements, type ViewChange } from './messages.ts';
+import {
+  buildClientRequest,
+  type Checkpoint,
+  type Message,
+  type NewView,
+  type Prepared,
+  type Signed,
+  statements,
+  type ViewChange,
+} from './messages.ts';
 import { PbftNode } from './node.ts';
 import { correctRules, defaultConfig } from './rules.ts';
 import { type Electorate, isJustified, isProven, keptBatches, viewPrimary } from './view-change.ts';
@@ -84,6 +93,35 @@ describe('a view change', () => {
       replica.message('n2', { type: 'pre-prepare', view: 1, slot, digest, signature, requests: [] });
     }
     expect(accepted).toEqual([6]);
+  });
+
+  it.each([
+    { begunAfter: 0, proposed: [1] },
+    { begunAfter: 5, proposed: [] },
+  ])('after slot $begunAfter lets a restarted primary without a state propose $proposed', ({ begunAfter, proposed }) => {
+    const written: Uint8Array[] = [];
+    const disk: Disk = {
+      read: (_name, done) => done(undefined, written.length === 0 ? undefined : Buffer.concat(written)),
+      append(_name, bytes, _about, done) {
+        written.push(Uint8Array.from(bytes));
+        done();
+      },
+      sync: (_name, done) => done(),
+      replace(_name, bytes, _about, done) {
+        written.splice(0, written.length, Uint8Array.from(bytes));
+        done();
+      },
+    };
+    const proof = ['n1', 'n2', 'n3'].map((node) => sign(node, statements.checkpoint(begunAfter, 's')));
+    const changes = ['n1', 'n2', 'n3'].map((node) => change(node, 3, [], { slot: begunAfter, digest: 's', proof }));
+    startReplica([], { disk }).message('n1', { type: 'new-view', view: 3, changes, proposals: [] });
+
+    const accepted: number[] = [];
+    const restarted = startReplica(accepted, { disk });
+    expect(restarted.status()).toMatchObject({ view: 3, primary: 'n4', isActive: true, stableCheckpoint: 0 });
+    const requests = [buildClientRequest({ session: 'a', sequence: 1 }, { method: 'PUT', path: '/kv/a', body: { value: 1 } })];
+    for (const node of ['n1', 'n2']) restarted.message(node, { type: 'request', requests });
+    expect(accepted).toEqual(proposed);
   });
 
   it('reports only what a quorum has voted for', () => {
