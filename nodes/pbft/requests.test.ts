@@ -9,7 +9,9 @@ const request = (session: string, sequence = 1): ClientRequest =>
 /** The requests of n1, which needs two of four replicas to believe a request. `executed` are those that its state contains. */
 function open(executed: readonly ClientRequest[] = []) {
   const replies: string[] = [];
-  const env = { node: 'n1', reply: (id, { status }) => replies.push(`${id}: ${status}`) } as Partial<Env<Message>> as Env<Message>;
+  const env = { node: 'n1', peers: ['n2', 'n3', 'n4'], reply: (id, { status }) => replies.push(`${id}: ${status}`) } as Partial<
+    Env<Message>
+  > as Env<Message>;
   const isExecuted = ({ session }: ClientRequest): boolean => executed.some((each) => each.session === session);
   const requests = new ClientRequests(env, 1, (each) => (isExecuted(each) ? { status: 200, body: null } : undefined));
   return { requests, replies };
@@ -41,5 +43,19 @@ describe('the requests that wait', () => {
     requests.cancelled(1);
     requests.cancelled(2);
     expect(requests.take(10).map(({ session }) => session)).toEqual(['b']);
+  });
+
+  it('are proposed in a new view only if their client still waits, or others vouch for them again', () => {
+    const { requests } = open();
+    const vouchAll = (batch: ClientRequest[]) => {
+      for (const node of ['n2', 'n3']) requests.vouch(node, batch);
+    };
+    for (const [id, session] of ['left', 'leaves-later', 'waits'].entries()) requests.receive(id, request(session));
+    vouchAll(['left', 'leaves-later', 'waits', 'vouched-once', 'vouched-again'].map((session) => request(session)));
+    requests.cancelled(0);
+    requests.proposeAgain([]);
+    requests.cancelled(1);
+    vouchAll([request('vouched-again')]);
+    expect(requests.take(10).map(({ session }) => session)).toEqual(['waits', 'vouched-again']);
   });
 });

@@ -85,10 +85,19 @@ export class ClientRequests {
     return taken;
   }
 
-  /** A new view has begun: the proposals of earlier views may be lost. */
+  /**
+   * A new view has begun: the proposals of earlier views may be lost. Of the other requests only those stay whose clients still wait here, and
+   * replicas vouch for them anew. Others may have forgotten a request for which they once vouched. Then no backup would accept it, and it
+   * would spoil this replica's first batch in each of its views.
+   */
   proposeAgain(proposed: Batch): void {
     const keys = new Set(proposed.map(serializeRequest));
-    for (const [key, waiting] of this.#waiting) waiting.isProposed = keys.has(key);
+    for (const [key, waiting] of this.#waiting) {
+      waiting.isProposed = keys.has(key);
+      if (waiting.isProposed) continue;
+      if (waiting.askers.length === 0) this.#waiting.delete(key);
+      else for (const peer of this.#env.peers) waiting.knownBy.delete(peer);
+    }
   }
 
   /**
