@@ -4,6 +4,7 @@ import {
   type AgendaItem,
   defined,
   editionOf,
+  hasDefault,
   type LeftOutReason,
   type Ms,
   type ScenarioGroup,
@@ -129,8 +130,13 @@ class Planner {
       this.#groups.includes(group) ? (groups[group].wants?.(this.#faultShape) ?? []) : [];
     this.#faults.add([...wantedBy('failover'), ...wantedBy('coverage')]);
     this.#faults.addOurs(wantedBy('application'));
-    const isOfOtherGroup = this.#only !== undefined && scenarioNamed(this.#only.name, this.#subject.system).group !== 'database';
-    if (!isOfOtherGroup) this.#faults.addForDatabases(wantedBy('database'));
+    const group = this.#only === undefined ? 'database' : scenarioNamed(this.#only.name, this.#subject.system).group;
+    if (group === 'database') this.#faults.addForDatabases(wantedBy('database'));
+    // A failover alone has the snapshots that it has among the others.
+    if (group === 'failover' && hasDefault(this.#subject.plan, 'situations')) {
+      const snapshots = this.#faultShape.ownFaults.filter(({ purpose }) => purpose === 'snapshot').map(({ name }) => name);
+      this.#faults.addForDatabases(wantedBy('database').filter((name) => snapshots.includes(name)));
+    }
   }
 
   #itemsInTurn(): AgendaItem[] {

@@ -2,6 +2,7 @@
 import {
   type AgendaItem,
   declaresWhoServes,
+  editionOf,
   type LeftOutReason,
   type Plan,
   type ResolvedSystem,
@@ -33,7 +34,7 @@ export function runShapeOf(subject: Subject, hasFailovers: boolean, addedFaults:
   const { checkers, workload } = subject.plan;
   const hasPurposes = addedFaults.some((name) => subject.system.catalog.faults?.[name]?.purpose !== undefined);
   const testsStore = hasPurposes || checkers.includes('linearizability') || workload.consistency !== undefined;
-  return { ...systemShapeOf(subject), hasFailovers, testsStore };
+  return { ...systemShapeOf(subject), edition: editionOf(subject.plan), hasFailovers, testsStore };
 }
 
 /**

@@ -18,6 +18,8 @@ const firstEditions = {
   'scenarios-in-simulation': 1,
   /** A `durable` system of an ordinary user gets FUSE disks in the world `local`, so that it can lose power. */
   'fuse-disks-in-local': 2,
+  /** The scenarios of a cluster wait for the evidence of their situation, and have snapshots throughout. A wait in vain is judged. */
+  situations: 2,
 } as const;
 
 interface WithEdition {

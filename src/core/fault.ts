@@ -53,6 +53,8 @@ export interface StepTiming {
   readonly until?: When;
   /** How long a role may take to be resolved, default 5000. */
   readonly resolveWithinMs?: Ms;
+  /** Only for a fault of the system that is one request: it is sent about this often until the step ends, or less often if it is slow. */
+  readonly everyMs?: Ms;
 }
 
 /**

@@ -66,10 +66,16 @@ export function isLinkPlace(place: string): boolean {
 
 const FAULT_PREFIX = 'the fault ';
 const SCENARIO_PREFIX = 'the scenario ';
+const SITUATION_PREFIX = 'the situation of ';
 
 /** The `test` of scenarios that concern the whole run. */
 export function testOfScenarios(names: readonly string[]): string {
   return phraseOf(SCENARIO_PREFIX, names);
+}
+
+/** The `test` of a scenario whose steps may have run without causing what they are for. */
+export function testOfSituation(scenario: string): string {
+  return phraseOf(SITUATION_PREFIX, [scenario]);
 }
 
 /** `kills, pauses of api, db; the link web > db`. Undefined if every goal is met. */
@@ -96,9 +102,9 @@ export function describeUntested(goals: readonly Goal[] = []): string | undefine
   return parts.length === 0 ? undefined : [...new Set(parts)].join('; ');
 }
 
-/** The faults of the system among these tests become one phrase, and so do the scenarios. Both come last. */
+/** The faults of the system among these tests become one phrase, and so do the situations and the scenarios. These come last. */
 function withNamesJoined(tests: readonly string[]): string[] {
-  const prefixes = [FAULT_PREFIX, SCENARIO_PREFIX];
+  const prefixes = [FAULT_PREFIX, SITUATION_PREFIX, SCENARIO_PREFIX];
   const phrases = prefixes.flatMap((prefix) => {
     const names = tests.filter((test) => test.startsWith(prefix)).map((test) => test.slice(prefix.length));
     return names.length === 0 ? [] : phraseOf(prefix, names);
@@ -107,5 +113,6 @@ function withNamesJoined(tests: readonly string[]): string[] {
 }
 
 function phraseOf(prefix: string, names: readonly string[]): string {
-  return `${prefix.trimEnd()}${names.length === 1 ? '' : 's'} ${names.join(', ')}`;
+  const noun = names.length === 1 ? prefix : prefix.replace(/^the \w+/, '$&s');
+  return `${noun}${names.join(', ')}`;
 }

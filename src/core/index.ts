@@ -66,6 +66,7 @@ export * from './resolved-system.ts';
 export * from './run.ts';
 export * from './running-cluster.ts';
 export type * from './scenario.ts';
+export type * from './scenario-clients.ts';
 export * from './scenario-result.ts';
 export type * from './scenario-view.ts';
 export * from './script.ts';

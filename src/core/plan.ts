@@ -311,6 +311,8 @@ export interface PhasesPlan extends FieldsOfKeys<typeof phaseKeys> {
   readonly readyTimeoutMsOf?: Readonly<Record<string, Ms>>;
   /** The time between two status requests to a node, each node by itself. Absent: all are asked together, five times a second. */
   readonly statusIntervalMs?: Ms;
+  /** Like `coreMs`, for a majority that a scenario has waited for in vain. Absent: such waits are not judged. */
+  readonly majorityWaitMs?: Ms;
   /** Whether the load gives a replica less time than the final checks do before it takes a failure for a known hang. */
   readonly restartsHangsEarly?: true;
 }

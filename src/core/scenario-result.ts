@@ -25,6 +25,8 @@ export interface ScenarioResult {
   readonly advice?: string;
   /** When it ran, with the checks after it, on the clock of the history. Empty if it never ran; other faults may still have tested it. */
   readonly spans: readonly Span[];
+  /** What had to happen in a scenario whose steps have run. `lack`: what was missing, if no attempt has shown it. From edition 2 on. */
+  readonly situation?: { readonly what: string; readonly isSeen: boolean; readonly lack?: string };
   /** The system did not serve again after this scenario. */
   readonly didNotRecover?: true;
 }

@@ -3,6 +3,7 @@ import type { FaultSpec } from './faults/kinds.ts';
 import type { Goal } from './goal.ts';
 import type { NodeId } from './operation.ts';
 import type { CorePlan } from './plan.ts';
+import type { ScenarioClients } from './scenario-clients.ts';
 import type { ChosenFault, FullScenarioView, ScenarioService, ScenarioView } from './scenario-view.ts';
 import type { InjectOptions } from './script.ts';
 import type { Ms } from './time.ts';
@@ -13,6 +14,11 @@ export interface Scenario<Place extends ScenarioPlace = ScenarioService, Context
   readonly name: string;
   /** One or two sentences, for `faultline list scenarios` and the report. */
   readonly description?: string;
+  /**
+   * @experimental What must really happen, beyond its faults: `the follower has missed a delete`. `run` then returns true if it has seen
+   * this, and otherwise a text that says what was missing. From edition 2 on, a pass names a situation that was never seen.
+   */
+  readonly situation?: string;
   /** The kinds of fault that it injects, or names like `kill-all`. It runs only if the faults of the run include them all. */
   readonly uses: readonly string[];
   /** @experimental It injects other kinds too, and sees to it itself that the run allows them. */
@@ -82,6 +88,10 @@ export interface ScenarioContext {
 /** @experimental The whole context that every scenario gets. */
 export interface FullScenarioContext extends ScenarioContext {
   readonly view: FullScenarioView;
+  /** From edition 2 on, for a system without services. */
+  readonly clients?: ScenarioClients;
+  /** It grows by one with each attempt of the scenario, and begins with the seed. A scenario varies its order by it. */
+  readonly turn?: number;
   /** `mayBeIdle`: the scenario counts even if this fault finds nothing to affect. */
   inject(fault: AnyFaultSpec, options?: { readonly mayBeIdle?: boolean }): ScenarioSteps<InjectedFault>;
   /** Lets the clients ignore the rate until this time has passed, or so many operations have succeeded. Returns how many have. */
@@ -115,7 +125,8 @@ type FaultIds = readonly string[];
 /**
  * @experimental The replicas of one service. It knows only leaders, acknowledged writes and whole links.
  * Shares are shares of the shortest failover. If an `await` function waits in vain, the scenario ends
- * there as not triggered; after a `try` function it goes on.
+ * there as not triggered; after a `try` function it goes on. From edition 2 on, nodes that must serve
+ * and were awaited in vain get the deadline of the majority phase, unless the call has its own bound.
  */
 export interface ScenarioCluster {
   readonly nodes: Nodes;

@@ -6,7 +6,9 @@
 import type { Bound } from './deadline.ts';
 import type { FaultStep } from './fault.ts';
 import type { FaultSpec } from './faults/kinds.ts';
+import type { NodeId } from './operation.ts';
 import type { CorePlan } from './plan.ts';
+import type { ClientRequest } from './scenario-clients.ts';
 import type { Ms } from './time.ts';
 
 export type Script<Result = void> = Generator<Command, Result, unknown>;
@@ -23,6 +25,8 @@ export type Command =
   | { readonly type: 'check-recovery' }
   | { readonly type: 'demand-service' }
   | { readonly type: 'demand-catch-up' }
+  | { readonly type: 'demand-writes'; readonly nodes: readonly NodeId[] }
+  | { readonly type: 'clients'; readonly request: ClientRequest | 'end-requests' }
   | { readonly type: 'read-back' }
   | { readonly type: 'begin-read-back' }
   | { readonly type: 'full-speed'; readonly ms: Ms; readonly operationsMax: number }
@@ -40,6 +44,8 @@ export interface InjectOptions {
   readonly id?: string;
   /** Absent: the fault lasts until the script heals it. */
   readonly forMs?: Ms;
+  /** As in a step of a plan. */
+  readonly everyMs?: Ms;
   /** The fault is so mild that it lasts until the load ends, and nothing waits for it. */
   readonly isBackground?: boolean;
   /** Called at the moment at which the fault has ended. */
@@ -107,6 +113,16 @@ export function* demandService(): Script<boolean> {
 /** Waits for the nodes that lack what the others had when their fault ended. If one stays behind, the script ends here. */
 export function* demandCatchUp(): Script {
   yield { type: 'demand-catch-up' };
+}
+
+/** For nodes that were awaited in vain. If they must serve as the faults are, and miss the deadline for that, the script ends here. */
+export function* demandWrites(nodes: readonly NodeId[]): Script {
+  yield { type: 'demand-writes', nodes };
+}
+
+/** `ScenarioClients` explains the requests. */
+export function* askClients(request: ClientRequest | 'end-requests'): Script {
+  yield { type: 'clients', request };
 }
 
 /** Has the clients read the keys that were written since the last time. */

@@ -82,10 +82,12 @@ function lastShownMs({ write, firstWrongMs, key, value }: MissedWrite, { history
 }
 
 /**
- * A finding of the majority phase lasts as long as that phase. Any other lasts until the end of the run, from the last success, or from
+ * A finding of the majority phase, or of a scenario's wait, lasts as long as that. Any other lasts until the end of the run, from the last success, or from
  * the last progress of a node that did not converge.
  */
-function outageSpan({ rule, node }: Finding, { history, fellBehindAtMs }: DatedRecord): Span {
+function outageSpan({ rule, node, evidence }: Finding, { history, fellBehindAtMs }: DatedRecord): Span {
+  const wait = evidence?.['wait'];
+  if (isJsonObject(wait)) return { fromMs: Number(wait['fromMs']), toMs: Number(wait['toMs']) };
   const endMs = (history.at(-1)?.time ?? 0) / 1e6;
   const phases = history.filter(({ f, process }) => f === 'phase' && process === 'nemesis');
   const startOf = (name: string): number => phases.findIndex(({ value }) => isJsonObject(value) && value['name'] === name);

@@ -7,10 +7,12 @@
  * The phases of a run use no promises, so a method that waits is a generator of callbacks.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { hasGroup } from '../agenda/index.ts';
 import {
   type Bound,
   brokenLinksOf,
+  type ClientRequest,
   type Clock,
   CONDITION_POLL_MS,
   type Command,
@@ -35,6 +37,7 @@ import {
 import { aimedAtReplicas } from './aim-at-replicas.ts';
 import type { DecisionLog } from './decision-log.ts';
 import type { Nemesis } from './nemesis.ts';
+import { majorityThatOwes } from './owed-writes.ts';
 import { dials, type RunView } from './run-view.ts';
 
 /** How long all nodes get to work again. After that, probes and queries decide whether they have recovered. */
@@ -58,6 +61,9 @@ export interface ExecutorOptions {
    * `isSilent`: the load gets no answers now, so its earlier writes prove nothing.
    */
   judgeRecovery(done: (hasRecovered: boolean) => void, isSilent: boolean): void;
+  /** Interrupts the load to probe the nodes that `core` leaves. Calls back with whether the faults may go on. Default: they may. */
+  judgeMajority?(core: CorePlan, isStillOwed: () => boolean, done: (goesOn: boolean) => void): void;
+  readonly clients?: { request(request: ClientRequest): void; endRequests(): void } | undefined;
   /** Whether a node with a known hang may be restarted soon. That ends by itself. Default: no. */
   awaitsKnownHang?(): boolean;
   /** A script has thrown. The caller must end the run with `healAll`. */
@@ -88,6 +94,7 @@ export class Executor {
   #backgroundCount = 0;
   #lastEndMs: Ms = 0;
   #stuckNodes: readonly NodeId[] | undefined;
+  #hasFailedWait = false;
   #isStopped = false;
 
   constructor(options: ExecutorOptions) {
@@ -97,6 +104,11 @@ export class Executor {
   /** Defined if the system has not recovered from a fault: the nodes that are known to have stopped working. */
   get stuckNodes(): readonly NodeId[] | undefined {
     return this.#stuckNodes;
+  }
+
+  /** Whether the faults have ended in the middle of a scenario, because a majority did not serve. */
+  get hasFailedWait(): boolean {
+    return this.#hasFailedWait;
   }
 
   /** The times in which a script was computing. Clients and proxies share its thread, so they stood still. */
@@ -126,6 +138,7 @@ export class Executor {
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
+    this.#options.clients?.endRequests();
     for (const fault of this.#withoutDuration()) this.#logDuration(fault);
   }
 
@@ -181,6 +194,10 @@ export class Executor {
         return yield* this.#demandService();
       case 'demand-catch-up':
         return yield* this.#demandCatchUp();
+      case 'demand-writes':
+        return yield* this.#demandWrites(command.nodes);
+      case 'clients':
+        return command.request === 'end-requests' ? this.#options.clients?.endRequests() : this.#options.clients?.request(command.request);
       case 'read-back':
         return yield* this.#readBack();
       case 'begin-read-back':
@@ -196,14 +213,14 @@ export class Executor {
 
   *#inject(injection: Injection): Task<string | undefined> {
     const { view, decisions } = this.#options;
-    const { spec, forMs, isBackground = false } = injection;
+    const { spec, forMs, everyMs, isBackground = false } = injection;
     if (this.#couldHideStuckService(spec)) yield* this.#checkRecovery();
     if (this.#stuckNodes !== undefined) return undefined;
 
     const id = injection.id ?? decisions.nextId(spec.kind);
     const when = { atMs: Math.round(view.elapsedMs()) };
     const aimed = injection.scenario === undefined ? spec : aimedAtReplicas(spec, id, view);
-    const step: FaultStep = { ...aimed, id, ...defined({ forMs }), when };
+    const step: FaultStep = { ...aimed, id, ...defined({ forMs, everyMs }), when };
     decisions.injected(step);
     if (isBackground) this.#beginInBackground(step, injection);
     else this.#begin(step, injection);
@@ -364,6 +381,27 @@ export class Executor {
     const behind = (): NodeId[] => plan.system.nodes.filter((node) => isUp(node) && activity.lacksProgress(node));
     const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
     if (!(yield* this.#awaitRecovery(() => behind().length === 0, bound))) this.#stuckNodes = behind();
+  }
+
+  *#demandWrites(nodes: readonly NodeId[]): Task {
+    const { view, nemesis, judgeMajority, clients } = this.#options;
+    const owing = (): CorePlan | undefined => (nemesis.missingVoters().length === 0 ? majorityThatOwes(nodes, view) : undefined);
+    if (judgeMajority === undefined || view.plan.phases.majorityWaitMs === undefined || owing() === undefined) return;
+    // Repeated requests are a fault of these nodes too.
+    for (const { step } of this.#withoutDuration()) if (step.everyMs !== undefined) yield* this.#heal(step.id);
+    clients?.endRequests();
+    const core = owing();
+    if (core === undefined) return;
+    yield (resume) =>
+      judgeMajority(
+        core,
+        () => isDeepStrictEqual(owing(), core),
+        (goesOn) => {
+          this.#hasFailedWait = !goesOn;
+          if (!goesOn) this.#stuckNodes = [];
+          resume();
+        },
+      );
   }
 
   /** The reads go on beside the next scenario if they are slow. */

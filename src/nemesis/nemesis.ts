@@ -30,6 +30,7 @@ import { LoadGate } from './load-gate.ts';
 import { acceptExit, OF_MISSING_VOTER } from './member-fault.ts';
 import { Membership, type MissingVoter } from './membership.ts';
 import { createNodeKeeper, type NodeKeeper } from './node-keeper.ts';
+import { RequestCosts } from './repeated-fault.ts';
 import { ReplicaReports } from './replica-reports.ts';
 import { createSeenOperations } from './seen-operations.ts';
 import { isByLeader } from './service-fault.ts';
@@ -327,6 +328,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     clocks: createClockSkews(cluster, plan.simulation?.clocks ?? {}),
     disks: { ...disksOf(cluster), lost: (node) => cluster.lost(node) },
     loadGate: new LoadGate(),
+    requestCosts: new RequestCosts(),
     cluster,
     failed: options.failed,
     isNodeSilent: options.isNodeSilent,

@@ -30,10 +30,11 @@ import { type ClusterFaultContext, createClusterFault, isControl } from './clust
 import { createCommandFault } from './command-fault.ts';
 import type { LoadGate } from './load-gate.ts';
 import { createMemberFault } from './member-fault.ts';
+import { createRepeatedFault, isRepeatable, type RepeatedFaultContext } from './repeated-fault.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext, targetOfPartition } from './targets.ts';
 
-export interface ResolveContext extends TargetContext, ServiceFaultContext, ClusterFaultContext {
+export interface ResolveContext extends TargetContext, RepeatedFaultContext, ClusterFaultContext {
   readonly cluster: ServiceFaultContext['cluster'] &
     ClusterFaultContext['cluster'] &
     Pick<Cluster, 'processes' | 'clock' | 'commandFaults' | 'awaitLinks'>;
@@ -61,6 +62,9 @@ type NodeStep = Exclude<FaultStep, LinkStep | { kind: 'partition' }>;
 export type StepResolution = ResolvedStep | { readonly waitsFor: string } | { readonly impossible: string };
 
 export function resolveStep(step: FaultStep, order: number, context: ResolveContext): StepResolution {
+  const own = context.faults[step.kind];
+  if (step.everyMs !== undefined && (own === undefined || !isRepeatable(own)))
+    return { impossible: `everyMs needs a fault of the system that is one request, not ${step.kind}` };
   if (step.kind === 'partition') return resolvePartition(step, order, context);
   return 'from' in step ? resolveLinkFault(step, order, context) : resolveNodeFault(step, order, context);
 }
@@ -102,6 +106,8 @@ function createOnNodes(step: NodeStep, order: number, affected: readonly NodeId[
       if (own === undefined) throw new TypeError(`Expected the system to define the fault ${step.kind}.`);
       const { commandFaults } = context.cluster;
       if (commandFaults?.has(step.kind) === true) return createCommandFault(step.kind, affected, commandFaults, context);
+      const { everyMs } = step;
+      if (everyMs !== undefined && isRepeatable(own)) return createRepeatedFault({ ...step, everyMs }, own, affected, context);
       const { begin, end, timeoutMs } = own;
       if ('restartWith' in begin)
         return createRestartFault(

@@ -10,6 +10,7 @@ import {
   type ScenarioSelection,
   servicesOf,
   testOfScenarios,
+  testOfSituation,
 } from '../core/index.ts';
 import { causesFailovers } from '../scenarios/index.ts';
 import { kindsWithGoals } from './allowed-faults.ts';
@@ -36,7 +37,7 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   if (aims?.only !== undefined) {
     const bestFirst = standings.toSorted((a, b) => rankStanding(b) - rankStanding(a));
     const own = bestFirst.filter(({ result }) => result.scenario === aims.only?.name);
-    return { goals: goalsOfOne(aims.only, own), results: bestFirst.map(({ result }) => result), remarks };
+    return { goals: [...goalsOfOne(aims.only, own), ...situationGoals(own)], results: bestFirst.map(({ result }) => result), remarks };
   }
 
   const goals = byKind(standings, runner).flatMap((standing) => standing.goal ?? []);
@@ -44,10 +45,30 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const listed = aims === undefined ? [] : standings.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
   const wasInterrupted = runner.cases.some(({ attempts }) => attempts.some(({ result }) => result === undefined));
   return {
-    goals: [...goals, ...longerOutageGoals(runner), ...leftOutGoals(runner)],
+    goals: [...goals, ...situationGoals(listed), ...longerOutageGoals(runner), ...leftOutGoals(runner)],
     results: [...listed.map(({ result }) => result), ...leftOutResults(runner)],
     remarks: run.hasViolation() || wasInterrupted ? remarks : [...remarks, ...moduleRemarks(listed)],
   };
+}
+
+/** They are never required: the steps have run, and a correct system may leave no room for the situation. */
+function situationGoals(standings: readonly CaseStanding[]): Goal[] {
+  const names = new Set(standings.map(({ result }) => result.scenario));
+  return [...names].flatMap((name) => {
+    const situations = standings.flatMap(({ result }) => (result.scenario === name ? (result.situation ?? []) : []));
+    const situation = situations.find(({ isSeen }) => isSeen) ?? situations[0];
+    if (situation === undefined) return [];
+    const text = {
+      id: `${name}/situation`,
+      what: `in the scenario ${name}, ${situation.what}`,
+      test: testOfSituation(name),
+      lack: `the steps of ${name} ran, but ${situation.lack}`,
+      advice: `Raise the rate or the number of clients, or repeat it with --scenario ${name}`,
+      required: false,
+      isShared: true,
+    } as const;
+    return [goal(text, situation.isSeen && 'seen in the record')];
+  });
 }
 
 /** The goals that scenarios declare, in the order in which a run pursues them. */

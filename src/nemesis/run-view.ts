@@ -1,5 +1,16 @@
 /** What the runner and the executor can see of a run. Nothing here changes it. */
-import type { FaultReport, LinkTraffic, Ms, NodeActivity, NodeId, Plan, ReplicaView, ResolvedSystem, ServicePlan } from '../core/index.ts';
+import type {
+  ClientsView,
+  FaultReport,
+  LinkTraffic,
+  Ms,
+  NodeActivity,
+  NodeId,
+  Plan,
+  ReplicaView,
+  ResolvedSystem,
+  ServicePlan,
+} from '../core/index.ts';
 
 export interface RunView {
   /** The plan as it was given. */
@@ -7,6 +18,8 @@ export interface RunView {
   readonly system: ResolvedSystem;
   readonly activity: NodeActivity;
   readonly replicas: ReplicaView;
+  /** Only in a run whose scenarios look for their situations. */
+  readonly clients?: ClientsView | undefined;
   readonly counts: { readonly okDuringFaults: number; readonly okInLoad: number };
   /** The names of the services that promise to replace their leader. */
   readonly clusters: readonly string[];
@@ -33,6 +46,8 @@ export interface RunView {
   hasViolation(): boolean;
   /** Whether the faults have ended because the system did not recover. */
   isStuck(): boolean;
+  /** Whether that was in the middle of a scenario, which had waited for a majority. Default: no. */
+  hasFailedWait?(): boolean;
   /** `unavailable`: so many disks were lost that no majority could serve. Undefined before the majority phase has ended. */
   majorityOutcome(): 'served' | 'failed' | 'unavailable' | undefined;
 }

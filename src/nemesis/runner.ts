@@ -7,6 +7,7 @@
 import { agendaOf } from '../agenda/index.ts';
 import {
   type Agenda,
+  askClients,
   awaitEnd,
   awaitWork,
   type Bound,
@@ -35,6 +36,7 @@ import type { RunView, ServiceLink } from './run-view.ts';
 import { type CallResult, ownChecks, ScenarioCall, type ScenarioChecks } from './scenario-call.ts';
 import { type Attempt, nameOfPlace, ScenarioCase } from './scenario-case.ts';
 import { createScenarioView, serviceNamed, type ViewWithAgenda } from './scenario-view.ts';
+import { snapshotsThroughout } from './snapshots-throughout.ts';
 
 /** Each fault costs time in proportion to those before it. */
 export const SCENARIO_FAULTS_MAX = 10_000;
@@ -117,8 +119,11 @@ export class ScenarioRunner {
     own.attempts.push(attempt);
     this.playing = scenario.name;
     if (options.prelude !== undefined) yield* asScenario(scenario.name, options.prelude);
-    const call = new ScenarioCall(own, (name) => this.replicasOf(name));
+    yield* asScenario(scenario.name, snapshotsThroughout(own, this.run));
+    const { clients, plan } = this.run;
+    const call = new ScenarioCall({ ...own, clients, turn: plan.seed + own.attempts.length }, (name) => this.replicasOf(name));
     attempt.result = yield* asScenario(scenario.name, call.run(place));
+    if (clients !== undefined) yield* askClients('end-requests');
     yield* heal();
     const serves = options.overlapsNext === true || (yield* this.#recover(attempt.result));
     attempt.toMs = this.#nowMs();

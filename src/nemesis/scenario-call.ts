@@ -3,11 +3,14 @@
  * refuses wrong ones, and bounds the whole. The scenario never sees a command.
  */
 import {
+  askClients,
   atFullSpeed,
   awaitEnd,
   awaitWork,
   type Bound,
   beginReadBack,
+  type ClientsView,
+  CONDITION_POLL_MS,
   type CorePlan,
   checkRecovery,
   chooseMajority,
@@ -21,6 +24,7 @@ import {
   type InjectOptions,
   inject,
   type Ms,
+  type ScenarioClients,
   type ScenarioCluster,
   type ScenarioPlace,
   type Script,
@@ -67,6 +71,8 @@ export interface CallResult {
   readonly advice: string | undefined;
   /** What was missing. Undefined if it has run to its end. */
   readonly lack: string | undefined;
+  /** What `run` has returned: true if it has seen its situation, or what was missing. */
+  readonly returned: unknown;
   /** The service in which it has caused failovers. */
   readonly replicas: Replicas | undefined;
 }
@@ -75,12 +81,16 @@ interface Callee {
   readonly scenario: FullScenario<ScenarioPlace>;
   readonly view: FullScenarioView;
   readonly checks: ScenarioChecks;
+  readonly clients: ClientsView | undefined;
+  readonly turn: number;
 }
 
 export class ScenarioCall {
   readonly #scenario: FullScenario<ScenarioPlace>;
   readonly #view: FullScenarioView;
   readonly #checks: ScenarioChecks;
+  readonly #clients: ClientsView | undefined;
+  readonly #turn: number;
   readonly #replicasOf: (serviceName: string) => Replicas;
   readonly #faults: string[] = [];
   readonly #essential: string[] = [];
@@ -92,12 +102,15 @@ export class ScenarioCall {
   #pending: { readonly name: string; readonly script: Script<unknown> } | undefined;
   #lack: string | undefined;
   #advice: string | undefined;
+  #returned: unknown;
   #fullSpeedCount = 0;
 
-  constructor({ scenario, view, checks }: Callee, replicasOf: (serviceName: string) => Replicas) {
+  constructor({ scenario, view, checks, clients, turn }: Callee, replicasOf: (serviceName: string) => Replicas) {
     this.#scenario = scenario;
     this.#view = view;
     this.#checks = checks;
+    this.#clients = clients;
+    this.#turn = turn;
     this.#replicasOf = replicasOf;
     this.#endMs = view.nowMs() + checks.durationMaxMs;
     this.#firstStep = view.steps().length;
@@ -124,6 +137,7 @@ export class ScenarioCall {
       fullSpeedCount: this.#fullSpeedCount,
       lack: this.#lack,
       advice: this.#advice,
+      returned: this.#returned,
       replicas: this.#replicas,
     };
   }
@@ -143,8 +157,9 @@ export class ScenarioCall {
       return pending.script;
     }
     this.#requireNothingPending();
-    if (next.done === true) return undefined;
-    throw this.#checks.unexpected('`yield*` with inject, heal, until or sleep', next.value);
+    if (next.done !== true) throw this.#checks.unexpected('`yield*` with inject, heal, until or sleep', next.value);
+    this.#returned = next.value;
+    return undefined;
   }
 
   /** Without `yield*`, a call would silently do nothing. */
@@ -157,6 +172,8 @@ export class ScenarioCall {
     const { unexpected } = this.#checks;
     return {
       view: this.#view,
+      turn: this.#turn,
+      ...(this.#clients !== undefined && { clients: this.#scenarioClients(this.#clients) }),
       inject: (fault, options) => this.#call('inject', this.#inject(this.#checkedFault(fault), options?.mayBeIdle === true)),
       atFullSpeed: (ms, operationsMax) => {
         if (!this.#view.allowsFullSpeed) throw unexpected('`view.allowsFullSpeed`, because a rate of the user holds', false);
@@ -177,9 +194,11 @@ export class ScenarioCall {
       waitFor: (condition, withinMs) => {
         if (typeof condition !== 'function') throw unexpected('a function to wait for', condition);
         const bound = { ms: Math.min(this.#boundOf(withinMs).ms, this.#leftMs()) };
+        // Edition 1 keeps its slower polls, so that its simulated runs stay the same.
+        const pollMs = this.#clients === undefined ? CONDITION_POLL_MS : POLL_MS;
         return this.#call(
           'waitFor',
-          waitFor(() => Boolean(this.#observe(condition)), bound),
+          waitFor(() => Boolean(this.#observe(condition)), bound, pollMs),
         );
       },
       awaitEnd: () => this.#call('awaitEnd', awaitEnd()),
@@ -192,6 +211,18 @@ export class ScenarioCall {
       },
       keepAway: (choice) => this.#call('keepAway', chooseMajority(this.#checkedChoice(choice))),
       cluster: (service) => this.#call('cluster', this.#cluster(this.#replicasOf(service?.name))),
+    };
+  }
+
+  #scenarioClients(clients: ClientsView): ScenarioClients {
+    return {
+      hasDeletes: clients.hasDeletes,
+      repeatsCalls: clients.repeatsCalls,
+      count: (query) => clients.count(query),
+      withheldCount: () => clients.withheldCount(),
+      deleteKeys: () => this.#call('deleteKeys', askClients('delete-keys')),
+      withholdReplies: () => this.#call('withholdReplies', askClients('withhold-replies')),
+      repeatCalls: () => this.#call('repeatCalls', askClients('repeat-calls')),
     };
   }
 

@@ -287,11 +287,12 @@ export class ScenarioCase {
     const nowMs = run.activity.loadFromMs + run.elapsedMs();
     const spans = attempts.map(({ fromMs, toMs = nowMs }) => ({ fromMs: Math.floor(fromMs), toMs: Math.ceil(toMs) }));
     const last = attempts.at(-1);
-    const didNotRecover = run.isStuck() && last?.result !== undefined && last.toMs === undefined;
+    const wasJudged = last?.result !== undefined || run.hasFailedWait?.() === true;
+    const didNotRecover = run.isStuck() && wasJudged && last !== undefined && last.toMs === undefined;
     const common = { scenario: name, ...defined({ description }), spans, ...(didNotRecover && { didNotRecover }) };
 
     const evidence = declared === undefined ? this.#evidenceIn(attempts) : declared.evidence;
-    if (typeof evidence === 'string') return { ...common, state: 'tested', detail: evidence };
+    if (typeof evidence === 'string') return { ...common, state: 'tested', detail: evidence, ...this.#situationIn(attempts) };
     if (last !== undefined) {
       const advice = obstacle?.advice ?? declared?.advice ?? this.#adviceAfter(last);
       return { ...common, state: 'not-triggered', detail: declared?.lack ?? this.#lackIn(last) ?? '', advice };
@@ -300,6 +301,15 @@ export class ScenarioCase {
     if (obstacle !== undefined) return { ...common, state, detail: obstacle.lack, advice: obstacle.advice };
     const { lack, advice } = this.#whyNoTurn(declared);
     return { ...common, state: 'no-time', detail: declared?.lack ?? lack, advice };
+  }
+
+  #situationIn(attempts: readonly Attempt[]): Pick<ScenarioResult, 'situation'> {
+    const { situation: what } = this.scenario;
+    const triggered = attempts.filter((attempt) => this.#lackIn(attempt) === undefined);
+    if (what === undefined || this.#options.run.clients === undefined || triggered.length === 0) return {};
+    if (triggered.some(({ result }) => result?.returned === true)) return { situation: { what, isSeen: true } };
+    const lack = triggered.at(-1)?.result?.returned;
+    return { situation: { what, isSeen: false, lack: typeof lack === 'string' ? lack : 'the scenario did not return true' } };
   }
 
   #whyNoTurn(declared: ScenarioGoal | undefined): Obstacle {
@@ -325,6 +335,7 @@ export class ScenarioCase {
 
   /** Undefined if the attempt has triggered the scenario. */
   #lackIn({ result }: Attempt): string | undefined {
+    if (result === undefined && this.#options.run.hasFailedWait?.() === true) return 'the majority that it waited for served no write';
     if (result === undefined) return 'the faults ended before it had finished';
     if (result.lack !== undefined) return result.lack;
     if (result.faults.length === 0) return result.fullSpeedCount > 0 ? undefined : 'it injected no fault';

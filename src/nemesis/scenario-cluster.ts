@@ -1,5 +1,5 @@
 /** The replicas of a service as a scenario gets them: arguments are checked, and a wait that is in vain ends the scenario. */
-import type { Ms, NodeId, ScenarioCluster, ScenarioSteps, Script } from '../core/index.ts';
+import { demandWrites, type Ms, type NodeId, type ScenarioCluster, type ScenarioSteps, type Script } from '../core/index.ts';
 import type { Replicas } from './replicas.ts';
 
 /** The call of the scenario that uses the cluster. */
@@ -41,23 +41,28 @@ export function createScenarioCluster(replicas: Replicas, { call, giveUp, unexpe
     rest: (least, most) => call('rest', replicas.rest(amount(least), amount(most))),
     tryWrite: (nodes, ms) => call('tryWrite', replicas.awaitWrite(own(nodes), amount(ms))),
     tryCandidate: (nodes, ms) => call('tryCandidate', replicas.awaitCandidate(own(nodes), amount(ms))),
-    awaitWrite: (nodes = replicas.nodes) => call('awaitWrite', orGiveUp(replicas.awaitWrite(own(nodes)), 'no write was acknowledged')),
+    awaitWrite: (nodes = replicas.nodes) =>
+      call('awaitWrite', orGiveUp(replicas.awaitWrite(own(nodes)), 'no write was acknowledged', nodes)),
     awaitLeader(nodes, ms) {
       const lack = own(nodes).length === 1 ? 'the candidate did not win its election' : NO_LEADER;
-      return call('awaitLeader', orGiveUp(replicas.awaitLeader(nodes, bound(ms)), lack));
+      return call('awaitLeader', orGiveUp(replicas.awaitLeader(nodes, bound(ms)), lack, ms === undefined ? nodes : undefined));
     },
-    awaitSuccessor: (nodes) => call('awaitSuccessor', orGiveUp(replicas.awaitSuccessor(own(nodes)), 'no new leader acknowledged a write')),
+    awaitSuccessor: (nodes) =>
+      call('awaitSuccessor', orGiveUp(replicas.awaitSuccessor(own(nodes)), 'no new leader acknowledged a write', nodes)),
     awaitCandidate: (nodes, ms) =>
       call('awaitCandidate', orGiveUp(replicas.awaitCandidate(own(nodes), bound(ms)), 'no further election began')),
     awaitElection(favorite, nodes) {
       own([favorite]);
-      return call('awaitElection', orGiveUp(replicas.awaitElection(favorite, own(nodes)), NO_LEADER));
+      return call('awaitElection', orGiveUp(replicas.awaitElection(favorite, own(nodes)), NO_LEADER, nodes));
     },
   };
 
-  function* orGiveUp<Value>(script: Script<Value | undefined>, lack: string): Script<Value> {
+  /** `awaited`: the nodes that had the whole time of several failovers. */
+  function* orGiveUp<Value>(script: Script<Value | undefined>, lack: string, awaited?: readonly NodeId[]): Script<Value> {
     const value = yield* script;
-    if (!value) giveUp(lack);
+    if (value) return value;
+    giveUp(lack);
+    if (awaited !== undefined && replicas.view.plan.phases.majorityWaitMs !== undefined) yield* demandWrites(own(awaited));
     return value as Value;
   }
 

@@ -49,7 +49,7 @@ import { attach, attachedGoals, seesCrashes } from './attached-run.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
-import { isLivenessFinding, starvationOf } from './checks/starvation.ts';
+import { isLivenessFinding, starvationOf, wasStarvedDuring } from './checks/starvation.ts';
 import { ClientProgram } from './client-program/client-program.ts';
 import { Recorder } from './clients/recorder.ts';
 import { seesLinks } from './goals/activity.ts';
@@ -332,6 +332,7 @@ class LocalRun {
       decisions: this.#decisions,
       adviceOnPowerCuts: this.#options.adviceOnPowerCuts,
       violationFound: () => this.#findings > 0,
+      wasStarved: (span) => wasStarvedDuring(span, { stalls: this.#stalls, cpuWaits: this.#cpuWaits }),
       acceptsFailure: record.acceptsFailure.bind(record),
       stoppedLists: record.stoppedLists.bind(record),
       hold: (release) => {

@@ -23,15 +23,17 @@ import { longOutage } from './coverage/long-outage.ts';
 import { majorityServes } from './coverage/majority-serves.ts';
 import { recovery } from './coverage/recovery.ts';
 import { totalOutage } from './coverage/total-outage.ts';
+import { busySnapshots } from './database/busy-snapshots.ts';
 import { candidateRestarts } from './database/candidate-restarts.ts';
 import { faultsOfCompactions, faultsOfUnsyncedAck, interruptedCompaction, laggingVoter, unsyncedAck } from './database/crashes.ts';
 import { fullSpeed } from './database/full-speed.ts';
 import * as members from './database/members.ts';
 import * as snapshots from './database/snapshots.ts';
 import { faultsOfSystem, systemFaults } from './database/system-faults.ts';
-import type { Registration } from './registration.ts';
+import type { Registration, RunShape } from './registration.ts';
 
 const notByDefault = (): boolean => false;
+const fromEdition2 = ({ edition }: RunShape): boolean => edition >= 2;
 const slowDisks = (): string[] => ['slow-disk'];
 
 /**
@@ -41,32 +43,33 @@ const slowDisks = (): string[] => ['slow-disk'];
 export const registry: readonly Registration[] = [
   { scenario: logs.deposedLeader, group: 'failover' },
   { scenario: logs.freshCommit, group: 'failover' },
-  { scenario: logs.laggingCandidate, group: 'failover' },
-  { scenario: logs.staleLeaderReturns, group: 'failover' },
-  { scenario: outages.restartAfterFailovers, group: 'failover' },
+  { scenario: logs.laggingCandidate, group: 'failover', snapshots: 'odd' },
+  { scenario: logs.staleLeaderReturns, group: 'failover', snapshots: 'odd' },
+  { scenario: outages.restartAfterFailovers, group: 'failover', snapshots: 'odd' },
   { scenario: votes.splitVote, group: 'failover' },
   { scenario: logs.unansweredLeader, group: 'failover' },
-  { scenario: logs.lateAppend, group: 'failover' },
+  { scenario: logs.lateAppend, group: 'failover', snapshots: 'odd' },
   { scenario: votes.lateVotes, group: 'failover' },
   { scenario: votes.voterRestarts, group: 'failover' },
   { scenario: outages.mixedFaults, group: 'failover' },
-  { scenario: logs.figureEight, group: 'failover' },
-  { scenario: logs.thirdLeader, group: 'failover', isClosing: true },
-  { scenario: logs.slowCatchUp, group: 'failover', isClosing: true },
+  { scenario: logs.figureEight, group: 'failover', snapshots: 'odd' },
+  { scenario: logs.thirdLeader, group: 'failover', isClosing: true, snapshots: 'odd' },
+  { scenario: logs.slowCatchUp, group: 'failover', isClosing: true, snapshots: 'odd' },
   { scenario: members.memberReturns, group: 'database', suits: 'replicas' },
   { scenario: members.changeInPartition, group: 'database', suits: 'replicas', isDefault: notByDefault },
   { scenario: snapshots.snapshotCatchUp, group: 'database', suits: 'replicas' },
-  { scenario: candidateRestarts, group: 'database', suits: 'replicas', isDefault: notByDefault },
+  { scenario: busySnapshots, group: 'database', suits: 'replicas', since: 2, wants: slowDisks, snapshots: 'always' },
+  { scenario: candidateRestarts, group: 'database', suits: 'replicas', isDefault: fromEdition2 },
   { scenario: snapshots.snapshotRestart, group: 'database', suits: 'replicas', isDefault: notByDefault, wants: slowDisks },
   { scenario: laggingVoter, group: 'database', suits: 'replicas', isDefault: notByDefault, wants: slowDisks },
-  { scenario: interruptedCompaction, group: 'database', isDefault: notByDefault, wants: faultsOfCompactions },
+  { scenario: interruptedCompaction, group: 'database', isDefault: notByDefault, wants: faultsOfCompactions, snapshots: 'never' },
   { scenario: snapshots.interruptedTransfer, group: 'database', suits: 'replicas', isDefault: notByDefault },
-  { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas', isDefault: notByDefault },
+  { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas', isDefault: fromEdition2 },
   // The failovers have a power cut of their own.
   { scenario: unsyncedAck, group: 'database', isDefault: ({ hasFailovers }) => !hasFailovers, wants: faultsOfUnsyncedAck },
   { scenario: systemFaults, group: 'database', suits: 'own-faults', isDefault: notByDefault, wants: faultsOfSystem },
-  // An overload would fail checks that rest on time.
-  { scenario: fullSpeed, group: 'database', isDefault: ({ testsStore }) => testsStore },
+  // An overload would fail checks that rest on time. Snapshots would lower the throughput, which a gate may limit.
+  { scenario: fullSpeed, group: 'database', isDefault: ({ testsStore }) => testsStore, snapshots: 'never' },
   { scenario: resetStorm, group: 'coverage', suits: 'services' },
   { scenario: sleepingWorker, group: 'coverage', suits: 'services' },
   { scenario: repeatedKills, group: 'coverage', suits: 'services' },

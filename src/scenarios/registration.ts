@@ -15,13 +15,14 @@ export interface SystemShape {
 
 /** What decides which scenarios a default run has. */
 export interface RunShape extends SystemShape {
+  readonly edition: Edition;
   readonly hasFailovers: boolean;
   /** Whether its checks are those of a store. Those of other systems may rest on time, like a failure detector's. */
   readonly testsStore: boolean;
 }
 
 /** What decides which faults the scenarios add to a run. */
-export interface FaultShape extends Omit<RunShape, 'testsStore'> {
+export interface FaultShape extends Omit<RunShape, 'testsStore' | 'edition'> {
   /** Whether the chosen faults kill nodes, and the system keeps its writes if all of them stop. */
   readonly mayStopAll: boolean;
   readonly canCutPower: boolean;
@@ -51,6 +52,11 @@ export interface Registration extends Conditions {
   isDefault?(run: RunShape): boolean;
   /** The time that it gets beyond the time limit. `hasAll`: the run has all scenarios in turn. */
   extraMs?(timeLimitMs: number, hasAll: boolean): number;
+  /**
+   * Which of its attempts have snapshots throughout. `odd` keeps the logs in the first one, because repairing a log is tested too.
+   * Default for failovers and databases: `even`, which includes the first.
+   */
+  readonly snapshots?: 'even' | 'odd' | 'always' | 'never';
   /** It ends a run, because a later election would repair a follower that it leaves behind. */
   readonly isClosing?: true;
   /** A run of this scenario alone has it once at each place, because a second time would show nothing more. */

@@ -379,6 +379,7 @@ const scenario: FieldsOf<ScenarioResult> = {
   detail: 'data',
   advice: 'data',
   spans: { fromMs: 'own', toMs: 'own' },
+  situation: { what: 'data', isSeen: 'own', lack: 'data' },
   didNotRecover: 'own',
 };
 

@@ -194,6 +194,7 @@ const timing = z.object({
   forMs: z.exactOptional(ms),
   until: z.exactOptional(whenSchema),
   resolveWithinMs: z.exactOptional(ms),
+  everyMs: z.exactOptional(z.number().min(1)),
 });
 const fields: FieldSchemas = {
   target: () => target,
@@ -301,6 +302,7 @@ const plan = z.strictObject({
     safetyMs: ms,
     readyTimeoutMsOf: z.exactOptional(z.record(z.string(), ms)),
     statusIntervalMs: z.exactOptional(z.number().gt(0)),
+    majorityWaitMs: z.exactOptional(z.number().gt(0)),
     restartsHangsEarly: z.exactOptional(z.literal(true)),
   }),
   edition: z.exactOptional(z.literal([0, ...editions])),

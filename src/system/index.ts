@@ -67,6 +67,7 @@ export type {
   RunningCluster,
   RunState,
   Scenario,
+  ScenarioClients,
   ScenarioCluster,
   ScenarioContext,
   ScenarioGoal,

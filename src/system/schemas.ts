@@ -136,6 +136,7 @@ export const scenario: Schema = shape(
   },
   {
     description: aString,
+    situation: aString,
     usesAnyFault: z.boolean('true or false'),
     needs: z.array(z.enum(['failover', 'epochs', 'reordering'], 'failover, epochs or reordering'), 'a list'),
     places: aFunction,

@@ -47,6 +47,11 @@ export function starvationOf({ load, endMs, stalls, cpuWaits }: RunTimes): Starv
   return { loadEndMs: rest.fromMs, ...defined({ duringLoad, afterLoad }) };
 }
 
+/** The same rule for one wait in the middle of the load. */
+export function wasStarvedDuring(span: Span, times: Pick<RunTimes, 'stalls' | 'cpuWaits'>): boolean {
+  return starvationOf({ ...times, load: span, endMs: span.toMs })?.duringLoad !== undefined;
+}
+
 function describeLoss(what: string, lostMs: Ms, totalMs: Ms): string | undefined {
   if (lostMs <= totalMs / 2) return undefined;
   return `${what} during ${formatDuration(lostMs)} of ${formatDuration(totalMs)}`;

@@ -37,6 +37,7 @@ import { ownKeysWrapper } from './own-keys.ts';
 import type { ReadBack } from './read-back.ts';
 import type { Recorder } from './recorder.ts';
 import { assignClientRole, type ClientRole, givesUpAfter } from './roles.ts';
+import type { ScenarioLoad } from './scenario-load.ts';
 import { type ClientRules, clientRulesOf, openClient } from './service-clients.ts';
 import { SharedKeys } from './shared-keys.ts';
 
@@ -56,6 +57,7 @@ export interface ThreadsOptions {
   readonly firstProcess?: number;
   readonly loadGate?: ThreadOptions['loadGate'];
   readonly readBack?: ReadBack;
+  readonly scenarioLoad?: ScenarioLoad | undefined;
   /** Absent in the simulation. */
   readonly clientProgram?: ClientProgram;
   readonly unsent?: UnsentRequests;
@@ -63,7 +65,7 @@ export interface ThreadsOptions {
 
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
 export function openThreads({ plan, cluster, system, workload, recorder, note, ...more }: ThreadsOptions): ClientThread[] {
-  const { warn, hide, recordCall, loadGate, readBack, firstProcess = 0 } = more;
+  const { warn, hide, recordCall, loadGate, readBack, scenarioLoad, firstProcess = 0 } = more;
   const { clock, keyPrefix } = cluster;
   const { config } = plan.system;
   const nodes = nodesForClients(plan.system);
@@ -109,6 +111,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       sharedKeys,
       loadGate,
       readBack,
+      scenarioLoad,
       ...clientRulesOf(system),
       note,
       // Actions and queries go to the node that they are given.
@@ -134,6 +137,8 @@ const HINTED_LOOP_ROUNDS = 6;
 export const AWAY_MS: Ms = 1000;
 /** An error code without a description may mean anything. */
 const unknownError = operationErrors.internal;
+/** In the notes: the attempt has succeeded, and a scenario has kept its reply from the client. */
+const REPLY_WITHHELD = 'reply-withheld';
 /** Number of keys whose last seen value a client remembers. */
 const MAX_REMEMBERED_KEYS = 256;
 
@@ -160,6 +165,7 @@ interface ThreadOptions extends ClientRules {
   /** May hold back the next operation of the load. */
   readonly loadGate?: { readonly isAtFullSpeed?: boolean; pass(node: NodeId, proceed: () => void): void } | undefined;
   readonly readBack?: ReadBack | undefined;
+  readonly scenarioLoad?: ScenarioLoad | undefined;
   /** Writes an attempt that was not answered `ok` to notes.jsonl. */
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Absent: every attempt goes to the node that it names, unless its result says otherwise. */
@@ -283,7 +289,7 @@ export class ClientThread {
   }
 
   #waitForNext(): void {
-    const { clock, role, keyPool, sharedKeys, workload, readBack } = this.#options;
+    const { clock, role, keyPool, sharedKeys, workload, readBack, scenarioLoad } = this.#options;
     const nextAtMs = this.#source.nextAtMs();
     if (nextAtMs === undefined) return;
     const stopCount = this.#stopCount;
@@ -293,7 +299,8 @@ export class ClientThread {
       const operation = this.#source.take();
       let sentAtMs = 0;
       const completed: Completed = (completion) => {
-        if (role !== undefined) keyPool?.completed(operation, completion, revealed(workload, operation, completion));
+        if (scenarioLoad?.completed(operation, completion) === true) keyPool?.retire(operation);
+        else if (role !== undefined) keyPool?.completed(operation, completion, revealed(workload, operation, completion));
         else keyPool?.noteWrite(operation, completion);
         sharedKeys?.completed(operation, completion);
         readBack?.note(operation);
@@ -361,7 +368,7 @@ export class ClientThread {
   }
 
   #attempts(call: OpenCall, first: NodeId, done: Completed): void {
-    const { clock, note, appliesOnce, singleAttempt = false } = this.#options;
+    const { clock, note, appliesOnce, singleAttempt = false, scenarioLoad, load } = this.#options;
     const repeatable = call.operation.readOnly || appliesOnce;
     let attempt = 0;
     let indefinite = false;
@@ -372,9 +379,17 @@ export class ClientThread {
       tried.push(node);
       const sentAtMs = clock.now();
       const left = call.deadline - sentAtMs;
+      const ended = scenarioLoad?.attempted(call.operation, this.#router === 'driver' ? undefined : node);
       this.#attempt(call.operation, node, Math.min(call.attemptTimeoutMs, left), (result) => {
         const answerer = this.#answererOf(node, result);
-        if (result.type === 'ok') return done({ type: 'ok', value: result.value }, answerer, result.detail);
+        ended?.(this.#outcomeOf(result), answerer);
+        if (result.type === 'ok') {
+          const spareMs = call.deadline - clock.now() - load.attemptTimeoutMs;
+          const isWithheld = scenarioLoad?.withholdsReply(call.operation, spareMs, () => next(node)) === true;
+          if (!isWithheld) return done({ type: 'ok', value: result.value }, answerer, result.detail);
+          indefinite = true;
+          return note({ invocation: call.invocation, process: call.process, attempt, node, error: REPLY_WITHHELD, atMs: clock.now() });
+        }
         if (node === call.home && !call.operation.readOnly) this.#awayUntilMs = clock.now() + AWAY_MS;
         const { error, hint } = result;
         const { invocation, process } = call;
@@ -406,6 +421,11 @@ export class ClientThread {
       });
     };
     next(first);
+  }
+
+  #outcomeOf(result: AttemptResult): 'ok' | 'refused' | 'unknown' {
+    if (result.type === 'ok') return 'ok';
+    return (this.#options.errors[result.error] ?? unknownError).definite ? 'refused' : 'unknown';
   }
 
   #attempt(operation: Operation, node: NodeId, timeoutMs: Ms, done: (result: AttemptResult) => void): void {

@@ -14,6 +14,8 @@ const RECENT_COUNT = 20;
 const UNREAD_MAX = 100;
 /** From here on, a key is used again even if a read has missed its write. */
 const KEYS_MAX = 200;
+/** The deletes of several absences. */
+const RETIRED_MAX = 30;
 
 export class KeyPool {
   /** The key of the last acknowledged write of any client, so it may lie outside the pool. */
@@ -22,13 +24,22 @@ export class KeyPool {
   readonly #unread: string[] = [];
   readonly #beingRead = new Set<string>();
   readonly #free: string[] = [];
+  readonly #retired: string[] = [];
   readonly #values = new Map<string, Json | undefined>();
   #keyCount = 0;
   #recentReadCount = 0;
 
-  /** The key for an operation of this kind. `completed` must follow. */
-  take({ readOnly }: Pick<Operation, 'readOnly'>): string {
-    return readOnly ? this.#takeForRead() : this.#takeForWrite();
+  /** The key for an operation of this kind. `completed` or `retire` must follow. `needsValue`: a new key would not do. */
+  take({ readOnly }: Pick<Operation, 'readOnly'>, needsValue = false): string {
+    return readOnly ? this.#takeForRead() : this.#takeForWrite(needsValue);
+  }
+
+  /** The operation has deleted its key, which is not written again for a long time. */
+  retire({ key = '' }: Operation): void {
+    this.newest = key;
+    this.#values.set(key, null);
+    this.#retired.push(key);
+    this.#unread.push(...this.#retired.splice(0, this.#retired.length - RETIRED_MAX));
   }
 
   /** `value`: what the operation has shown the key to hold. */
@@ -71,8 +82,8 @@ export class KeyPool {
     return this.#unread.at(-1 - (this.#recentReadCount % RECENT_COUNT)) ?? this.newest;
   }
 
-  #takeForWrite(): string {
-    const used = this.#free.shift() ?? (this.#unread.length > UNREAD_MAX ? this.#unread.shift() : undefined);
+  #takeForWrite(needsValue: boolean): string {
+    const used = this.#free.shift() ?? (needsValue || this.#unread.length > UNREAD_MAX ? this.#unread.shift() : undefined);
     if (used !== undefined) return used;
     this.#keyCount += 1;
     return `k${FIRST_KEY_NUMBER + this.#keyCount - 1}`;

@@ -15,6 +15,7 @@ import {
 } from '../../core/index.ts';
 import type { KeyPool } from './key-pool.ts';
 import { type ClientRole, readsOf } from './roles.ts';
+import type { ScenarioLoad } from './scenario-load.ts';
 import type { SharedKeys } from './shared-keys.ts';
 
 /** The operations of one client in the load phase, and their times on the cluster's clock. */
@@ -41,6 +42,7 @@ interface LoadOptions {
   readonly role?: ClientRole | undefined;
   readonly keyPool?: KeyPool;
   readonly sharedKeys?: SharedKeys | undefined;
+  readonly scenarioLoad?: ScenarioLoad | undefined;
   readonly loadGate?: { readonly isAtFullSpeed?: boolean } | undefined;
 }
 
@@ -72,18 +74,22 @@ class DrawnLoad implements LoadSource {
   }
 
   take(): Operation {
-    const { workload, workloadPlan, thread, seed, lastSeen, memory, role, keyPool, sharedKeys } = this.#options;
+    const { workload, workloadPlan, thread, seed, lastSeen, memory, role, keyPool, sharedKeys, scenarioLoad } = this.#options;
     const ordinal = this.#ordinal;
     this.#ordinal += 1;
-    const plan = role?.name === 'reader' ? { ...workloadPlan, mix: readsOf(workload, workloadPlan) } : workloadPlan;
+    const errand = role && scenarioLoad?.errandFor(role);
+    const mix = role?.name === 'reader' ? readsOf(workload, workloadPlan) : errand?.mix;
+    const plan = mix === undefined ? workloadPlan : { ...workloadPlan, mix };
     const context = { plan, client: thread, ordinal, draw: operationDraw(seed, thread, ordinal), lastSeen, memory: memory(), sharedKeys };
     const drawn = drawOperation(workload, context);
     if (role === undefined || keyPool === undefined) return drawn;
 
     // The same draws give the same kind of operation, whose argument may depend on the key.
-    const key = role.name === 'reader' ? keyPool.newest : keyPool.take(drawn);
+    const key = role.name === 'reader' ? keyPool.newest : keyPool.take(drawn, errand?.purpose === 'delete');
     const again = { ...context, draw: operationDraw(seed, thread, ordinal), lastSeen: () => keyPool.lastSeen(key) };
-    return drawOperation(workload, again, key);
+    const operation = drawOperation(workload, again, key);
+    if (errand !== undefined) scenarioLoad?.assign(operation, errand);
+    return operation;
   }
 
   ended(nowMs: Ms, waitedMs: Ms): void {

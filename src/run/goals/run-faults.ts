@@ -33,6 +33,7 @@ import {
   type ScenarioVerdict,
   unmetByRandomFault,
 } from '../../nemesis/index.ts';
+import type { ScenarioLoad } from '../clients/scenario-load.ts';
 import type { MajorityResult } from '../phases/majority-phase.ts';
 import { faultSupport } from '../plan/expand.ts';
 import { cutsPower } from '../plan/power-cuts.ts';
@@ -50,6 +51,7 @@ import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
 const LOAD_OVERTIME: Bound = { ms: 60_000 };
 
 interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'> {
+  readonly clients?: ScenarioLoad | undefined;
   readonly plan: Plan;
   readonly system: ResolvedSystem;
   readonly workload: Workload;
@@ -161,6 +163,7 @@ export class RunFaults {
     const { stuckNodes } = this.#executor;
     const last = this.#options.decisions.toPlan().faults.at(-1);
     if (stuckNodes === undefined || last === undefined) return undefined;
+    if (this.#executor.hasFailedWait) return [`stopped injecting faults after ${last.id} (${last.kind}): the majority did not serve`];
     // A system that serves fails that check too if it has lost effects.
     const why = stuckNodes.length === 0 ? 'the system failed the check that followed' : `${stuckNodes.join(', ')} did not recover`;
     return [`stopped injecting faults after ${last.id} (${last.kind}): ${why}`];
@@ -180,7 +183,9 @@ export class RunFaults {
       clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
       isDurable: durabilityOf(system, plan),
       ...defined({ whyImpossible: this.#explainerOfWorld(support) }),
+      clients: this.#options.clients,
       isStuck: () => this.isStuck,
+      hasFailedWait: () => this.#executor.hasFailedWait,
       elapsedMs: () => nowMs() - activity.loadFromMs,
       services: () => this.#services,
       links: () => linksInUse(this.#services, activity, nowMs()),

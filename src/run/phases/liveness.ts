@@ -1,6 +1,7 @@
 import type { LateStart, NodeDeath } from '../../cluster/index.ts';
 import {
   type CheckerResult,
+  type CorePlan,
   defined,
   type FaultReport,
   type Finding,
@@ -13,6 +14,7 @@ import {
   type Plan,
   type ResolvedSystem,
   type RuleExplanation,
+  type Span,
   type StuckEvidence,
   serviceOf,
   stateUnder,
@@ -38,6 +40,8 @@ import {
 /** What the phases after the load have shown so far. A field is absent if its phase did not begin or did not finish. */
 export interface LivenessEvidence {
   majority?: MajorityResult;
+  /** A majority that served no write while a scenario kept the nodes of `core` away. */
+  failedWait?: { readonly core: CorePlan; readonly result: MajorityResult; readonly span: Span };
   convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };
   /** Results of the final reads, for nodes that are up. */
   answers?: ReadonlyMap<NodeId, NodeAnswers>;
@@ -85,6 +89,7 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
   const isExcused = neverAnswered(evidence, plan) || didNotComeBack(evidence.late) || evidence.hasActed === false;
   const recovery = recoveryFindings(isExcused ? [] : (evidence.writes ?? []), plan);
   const findings = [
+    ...failedWaitFindings(evidence, plan, system),
     ...recovery.findings,
     ...majorityFindings(evidence, plan, system),
     ...lateFindings(evidence.late, plan),
@@ -192,6 +197,14 @@ function describeBlindness({ overlooked }: LivenessEvidence, { system }: Plan): 
 
 function describeBypass({ bypassed = [] }: LivenessEvidence): string {
   return `the client chooses nodes itself, so the final reads for ${bypassed.join(', ')} may have gone to other nodes`;
+}
+
+export function failedWaitFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {
+  if (evidence.failedWait === undefined) return [];
+  const { core, result, span } = evidence.failedWait;
+  const asPhase = { ...plan, core, phases: { ...plan.phases, coreMs: plan.phases.majorityWaitMs ?? 0 } };
+  const findings = majorityFindings({ ...evidence, majority: result }, asPhase, system);
+  return findings.map((finding) => ({ ...finding, evidence: { ...finding.evidence, wait: { ...span } } }));
 }
 
 function majorityFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {

@@ -65,6 +65,11 @@ export function checkMajorityAvailability(options: MajorityOptions, done: (resul
   });
 }
 
+/** Asks only for a write, within the bound. `done` also gets the number of the next probe. */
+export function probeMajorityWrites(options: ProbeOptions, probesFrom: number, done: (service: Service, probeCount: number) => void): void {
+  probeAvailability({ ...options, needsOnlyWrite: true }, probesFrom, done);
+}
+
 /** Waits until no leader was elected for `heldMs`, at most for the bound. */
 function hold(
   { plan, cluster: { clock }, timeoutFactor, elections, aloneMs }: MajorityOptions,
@@ -120,6 +125,12 @@ interface MajorityOptions {
   elections(): { readonly count: number; readonly lastAtMs: Ms };
 }
 
+interface ProbeOptions extends Omit<MajorityOptions, 'aloneMs' | 'elections'> {
+  readonly needsOnlyWrite?: true;
+  /** Whether the threads are needed for something else now. Default: no. */
+  isAbandoned?(): boolean;
+}
+
 /** `agreement`: the nodes of the majority hold the same data. `write`: a write is answered ok. `read`: a read is answered ok. */
 type MajorityStage = 'agreement' | 'write' | 'read';
 
@@ -143,15 +154,15 @@ type Service =
  * ordinary operations and appear in the history. They are numbered from `probesFrom`, so no two write the same value. With `stuck`, `done`
  * may be called while a thread is still busy.
  */
-function probeAvailability(options: MajorityOptions, probesFrom: number, done: (service: Service) => void): void {
-  const { plan, core, cluster, system, workload, threads } = options;
+function probeAvailability(options: ProbeOptions, probesFrom: number, done: (service: Service, probeCount: number) => void): void {
+  const { plan, core, cluster, system, workload, threads, needsOnlyWrite = false } = options;
   const { clock } = cluster;
   const { nodes } = plan.system;
   const members = majorityNodes(nodes, core);
   const whoServes = whoServesWith(system, plan.system.config);
-  let stage: MajorityStage = 'agreement';
+  let stage: MajorityStage = needsOnlyWrite ? 'write' : 'agreement';
   let trouble: { readonly stage: MajorityStage; readonly description: string } | undefined;
-  let hasRead = false;
+  let hasRead = needsOnlyWrite;
   let written: { readonly key: string | undefined } | undefined;
   let attempt = probesFrom;
   let over = false;
@@ -166,8 +177,9 @@ function probeAvailability(options: MajorityOptions, probesFrom: number, done: (
     const fit = fitMembers();
     askNodes(cluster, system, fit, (bodies) => {
       if (over) return;
+      if (options.isAbandoned?.() === true) return finish({ state: 'unavailable', why: 'the load ended' });
       backlog.note(bodies);
-      const group = whoServes({ nodes, up: fit, cuts: core.cuts }).find((each) => holdTheSame(system, each, bodies));
+      const group = whoServes({ nodes, up: fit, cuts: core.cuts }).find((each) => needsOnlyWrite || holdTheSame(system, each, bodies));
       if (group !== undefined) return probe(group);
       stage = 'agreement';
       pollLater();
@@ -193,6 +205,7 @@ function probeAvailability(options: MajorityOptions, probesFrom: number, done: (
     thread.perform(write, node, (completion) => {
       if (over) return;
       if (completion.type !== 'ok') return failed(node, completion);
+      if (needsOnlyWrite) return served();
       written = { key: write.key ?? otherKeys(workload, write)[0] };
       probe(group);
     });
@@ -242,9 +255,9 @@ function probeAvailability(options: MajorityOptions, probesFrom: number, done: (
     // The last status may be old, so the finding reports the current one.
     askNodes(cluster, system, fitMembers(), (bodies) => {
       const why = whyNoMajority({ nodes, lost: lostNodes(cluster, members) }, core, whoServes);
-      if (why !== undefined) return done({ state: 'unavailable', why });
+      if (why !== undefined) return done({ state: 'unavailable', why }, attempt);
       const lastTrouble = trouble?.stage === stage ? trouble.description : undefined;
-      done({ state: 'stuck', waitedMs: deadline.limitMs, waitedFor: stage, ...defined({ trouble: lastTrouble }), bodies });
+      done({ state: 'stuck', waitedMs: deadline.limitMs, waitedFor: stage, ...defined({ trouble: lastTrouble }), bodies }, attempt);
     });
   }
 
@@ -255,7 +268,7 @@ function probeAvailability(options: MajorityOptions, probesFrom: number, done: (
   function finish(service: Service): void {
     over = true;
     deadline.cancel();
-    done(service);
+    done(service, attempt);
   }
 }
 

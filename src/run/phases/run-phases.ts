@@ -39,6 +39,7 @@ import type { ClientProgram } from '../client-program/client-program.ts';
 import { UnsentRequests } from '../client-program/unsent-requests.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { ReadBack } from '../clients/read-back.ts';
+import { openScenarioLoad } from '../clients/scenario-load.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import { Activity, seesLinks } from '../goals/activity.ts';
 import type { LoadCounts } from '../goals/load-counts.ts';
@@ -47,6 +48,7 @@ import { readOnlyOperations } from '../plan/systems.ts';
 import { hadEffect, type ServiceRecord } from '../record/figures.ts';
 import { timesUnableToServe, timesWithoutLoad } from '../record/unable-to-serve.ts';
 import { FinalChecks } from './final-checks.ts';
+import { JudgedWaits } from './judged-waits.ts';
 import { KnownHangs } from './known-hangs.ts';
 import { refuseLeftoverData } from './leftover-data.ts';
 import { type LivenessEvidence, leaveUndecided, livenessRemarks } from './liveness.ts';
@@ -80,6 +82,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly counts: LoadCounts;
   readonly decisions: DecisionLog;
   readonly violationFound: () => boolean;
+  /** For `JudgedWaits`. */
+  readonly wasStarved?: (span: Span) => boolean;
   /** See `LocalRunOptions`. */
   readonly adviceOnPowerCuts?: string | undefined;
   /** For `FinalChecks` and `KnownHangs`. */
@@ -165,6 +169,7 @@ class Phases implements RunPhases {
   readonly #hangs: KnownHangs;
   readonly #checks: FinalChecks;
   readonly #recovery: RecoveryChecks;
+  readonly #waits: JudgedWaits;
   readonly #controls: QueryControls;
   #phase: PhaseProgress['phase'] = 'set-up';
   /** Set during the load phase. */
@@ -202,8 +207,10 @@ class Phases implements RunPhases {
     this.#evidence.hasAnswered = (node) => activity.hasAnswered(node);
     this.#readBack = new ReadBack(plan, options.workload, cluster.clock);
     this.#unsent = new UnsentRequests(plan, cluster);
+    const scenarioLoad = openScenarioLoad({ ...options, clock: cluster.clock, loadFromMs: () => activity.loadFromMs });
     this.#threads = openThreads({
       ...options,
+      scenarioLoad,
       unsent: this.#unsent,
       readBack: this.#readBack,
       loadGate: this.#nemesis.loadGate,
@@ -248,6 +255,7 @@ class Phases implements RunPhases {
       awaitConvergence: (converged) => this.#awaitConvergence(this.#timeoutFactor(), converged),
       awaitHealth: (healthy) => this.#awaitHealth(healthy),
     });
+    this.#waits = new JudgedWaits({ ...ofChecks, evidence: this.#evidence, failed: (nodes) => this.#unsent.majorityFailed(nodes) });
     this.#faults = new RunFaults({
       plan,
       system,
@@ -263,6 +271,8 @@ class Phases implements RunPhases {
       isDecided: () => options.violationFound() || this.#watch.hasNewCrash(),
       sentCount: () => this.#threads.reduce((sum, thread) => sum + thread.sentCount, 0),
       judgeRecovery: (judged) => this.#recovery.judge(judged),
+      judgeMajority: (...args) => this.#waits.judge(...args),
+      clients: scenarioLoad,
       awaitsKnownHang: () => this.#hangs.isDeciding(),
     });
     const failed = (error: Error): void => this.#finish(error);
@@ -611,7 +621,7 @@ class Phases implements RunPhases {
     const { cluster, system, recorder, decisions } = this.#options;
     const plan = decisions.toPlan();
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
-    const remarks = [...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks(), ...this.#hangs.remarks()];
+    const remarks = [...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks(), ...this.#hangs.remarks(), ...this.#waits.remarks];
     this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks() }));
     for (const thread of this.#threads) thread.close();
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };

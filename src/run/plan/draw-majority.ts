@@ -1,6 +1,8 @@
 /** Whether a plan has a majority phase, in which a majority must serve, and for how long. */
+import { hasGroup } from '../../agenda/index.ts';
 import {
   declaresWhoServes,
+  hasDefault,
   type Ms,
   type Plan,
   possibleFaults,
@@ -27,6 +29,15 @@ export function withDefaultMajorityPhase(plan: Plan, system: ResolvedSystem): Pl
   const canTakeAway = possibleFaults(plan).some(({ kind }) => kind === 'kill' || kind === 'partition');
   if (!pursuesGoals(plan) || !canTakeAway || !declaresWhoServes(system) || spareNodes(plan, system).length === 0) return plan;
   return { ...plan, phases: { ...plan.phases, coreMs: localMajorityPhaseMs(timingOf(system, plan.system.config)) } };
+}
+
+/** A scenario's waits have the deadline of the majority phase, also in a run without that phase. `statedMs`: the suite's `core`. */
+export function withJudgedWaits(plan: Plan, system: ResolvedSystem, statedMs: Ms | undefined): Plan {
+  const isCluster = plan.system.services === undefined && plan.workload.invariants === undefined;
+  const hasWaits = hasDefault(plan, 'situations') && hasGroup(plan, 'failover');
+  if (!isCluster || !hasWaits || !declaresWhoServes(system) || statedMs === 0) return plan;
+  const majorityWaitMs = statedMs ?? localMajorityPhaseMs(timingOf(system, plan.system.config));
+  return { ...plan, phases: { ...plan.phases, majorityWaitMs } };
 }
 
 /** Draws the majority phase of a plan. A suite can switch it off; `coreMs` is 0 then. */

@@ -56,7 +56,7 @@ import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
 import { changesAllKeys } from '../clients/own-keys.ts';
 import { blindCheckersOf, requireAttachable } from './attached-system.ts';
-import { withDefaultMajorityPhase, withMajorityPhase } from './draw-majority.ts';
+import { withDefaultMajorityPhase, withJudgedWaits, withMajorityPhase } from './draw-majority.ts';
 import { planFaults } from './faults.ts';
 import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
@@ -183,7 +183,9 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
   const faults = planFaults(pacedByTiming(entry, system, config, phases.safetyMs), { plan: withoutFaults, system, workload, support });
   const stated = { ...withoutFaults, limits: { ...defaultLimits, ...entry.limits }, ...faults };
   const plan = withEarlyRestarts(fittedToScenarios(stated, entry, system, workload), entry);
-  return withMajorityPhase(entry.phases.coreMs === undefined ? withDefaultMajorityPhase(plan, system) : plan, system);
+  const { coreMs } = entry.phases;
+  const withMajority = withMajorityPhase(coreMs === undefined ? withDefaultMajorityPhase(plan, system) : plan, system);
+  return withJudgedWaits(withMajority, system, coreMs);
 }
 
 /**

@@ -1,36 +1,48 @@
 /** Scenarios in which several candidates compete for the same votes. */
 import type { FullScenario, ServiceView } from '../../system/index.ts';
+import { Situation, unless } from '../situation.ts';
 
 export const splitVote: FullScenario<ServiceView> = {
   name: 'split-vote',
   description:
     'The links between the followers of a partitioned leader are held for about a failover, so that they compete as candidates, and are slow afterwards. Shows nodes that vote twice or miscount votes.',
+  situation: 'two followers have sent messages to the others, and none has arrived',
   uses: ['partition', 'hold', 'delay'],
   needs: ['failover'],
   places: (view) => view.clusters,
   *run(service, context) {
     const cluster = yield* context.cluster(service);
+    const situation = new Situation(context, cluster);
     const leader = cluster.leader();
     const followers = cluster.without([leader]);
     yield* cluster.partition([leader]);
-    const held = yield* cluster.hold(followers, followers);
-    yield* context.sleep(cluster.longMs - cluster.drawMs(0.2, 0.3));
+    // A hold for each sender shows who has begun an election.
+    const holds: (readonly string[])[] = [];
+    for (const senders of situation.isSought ? followers.map((node) => [node]) : [followers]) {
+      holds.push(yield* cluster.hold(senders, followers));
+    }
+    const senderCount = (): number => holds.filter((held) => situation.affectedCount(held) > 0).length;
+    if (!situation.isSought) yield* context.sleep(cluster.longMs - cluster.drawMs(0.2, 0.3));
+    yield* situation.await(unless(() => senderCount() >= 2, 'fewer than two followers asked for votes'));
     const slow = yield* cluster.delay(0.25, followers);
-    yield* cluster.heal(held);
+    yield* cluster.heal(...holds);
     yield* cluster.rest(1.2, 1.5);
     yield* cluster.heal(slow);
     yield* cluster.awaitLeader(followers);
+    return situation.result;
   },
 };
 
 export const lateVotes: FullScenario<ServiceView> = {
   name: 'late-votes',
   description: 'The answers to a candidate are held until it has begun its next election. Shows votes that count in the wrong epoch.',
+  situation: 'answers to the candidate are still held when its next election begins',
   uses: ['partition', 'kill', 'kill-all', 'hold', 'delay'],
   needs: ['epochs', 'failover'],
   places: (view) => view.clusters,
   *run(service, context) {
     const cluster = yield* context.cluster(service);
+    const situation = new Situation(context, cluster);
     const leader = cluster.leader();
     const slow = yield* cluster.delay(0.15, cluster.without([leader]));
     // A leader that was only partitioned would have the longest log, and refuse every candidate.
@@ -51,8 +63,10 @@ export const lateVotes: FullScenario<ServiceView> = {
       yield* cluster.awaitCandidate([candidate], cluster.longMs);
       yield* cluster.hold(early, [candidate]);
     }
+    situation.require(situation.met(lateAnswers, `no answer to ${candidate} was held`));
     yield* cluster.heal(slow, lateAnswers, betweenVoters);
     yield* cluster.awaitWrite();
+    return situation.result;
   },
 };
 
@@ -60,11 +74,13 @@ export const voterRestarts: FullScenario<ServiceView> = {
   name: 'voter-restarts',
   description:
     'A new leader is partitioned before it can send anything, its voters restart, and a node that has missed the election asks them. Shows votes that are not stored.',
+  situation: 'the first messages of the new leader are held, so its voters restart without having heard of its victory',
   uses: ['partition', 'kill', 'kill-all', 'hold', 'delay'],
   needs: ['epochs', 'failover'],
   places: (view) => view.clusters,
   *run(service, context) {
     const cluster = yield* context.cluster(service);
+    const situation = new Situation(context, cluster);
     const absent = cluster.minorityWith(cluster.leader());
     const present = cluster.without(absent);
     const slow = yield* cluster.delay(0.15, present);
@@ -73,8 +89,9 @@ export const voterRestarts: FullScenario<ServiceView> = {
     const others = cluster.without([candidate]);
     // Its requests leave within this time, and no answer arrives.
     yield* cluster.rest(0.03, 0.05);
-    yield* cluster.hold([candidate], others);
+    const unsent = yield* cluster.hold([candidate], others);
     yield* cluster.awaitLeader([candidate], cluster.shortMs);
+    yield* situation.await(situation.met(unsent, `no message of ${candidate} was held`), { withinMs: 0.2 * cluster.shortMs });
     yield* cluster.partition([candidate]);
     // The voters start a little later, so that their own election comes second.
     const voters = cluster.without(absent, [candidate]);
@@ -82,5 +99,6 @@ export const voterRestarts: FullScenario<ServiceView> = {
     yield* cluster.heal(slow);
     yield* context.heal(down);
     yield* cluster.awaitWrite(others);
+    return situation.result;
   },
 };

@@ -1,4 +1,5 @@
 import type { FullScenario, FullScenarioContext, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
+import { Situation, unless } from '../situation.ts';
 import { crashKindOf, snapshotFaultOf } from './purposes.ts';
 
 const DOWN_MS = 20;
@@ -7,16 +8,19 @@ export const candidateRestarts: FullScenario<ServiceView> = {
   name: 'candidate-restarts',
   description:
     'A candidate loses power or is killed: once when it has lost to a rival, and once before anybody has heard of its election, while the old leader returns. Shows an epoch or a vote that is not stored, and a node that stays ahead of its leader.',
+  situation: 'the second candidate is ahead of every other node when it crashes',
   uses: ['partition', 'kill', 'kill-all', 'hold', 'delay'],
   usesAnyFault: true,
   needs: ['epochs', 'failover'],
   places: (view) => view.clusters,
   *run(service, context) {
     const cluster = yield* context.cluster(service);
+    const situation = new Situation(context, cluster);
     yield* restartLoser(cluster, context);
     yield* cluster.rest(0.6, 0.8);
     yield* cluster.awaitWrite();
-    yield* restartUnheard(cluster, context);
+    yield* restartUnheard(cluster, context, situation);
+    return situation.result;
   },
 };
 
@@ -42,7 +46,7 @@ function* restartLoser(cluster: ScenarioCluster, context: FullScenarioContext): 
   yield* context.awaitEnd();
 }
 
-function* restartUnheard(cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps {
+function* restartUnheard(cluster: ScenarioCluster, context: FullScenarioContext, situation: Situation): ScenarioSteps {
   const leader = cluster.leader();
   const followers = cluster.without([leader]);
   const slow = yield* cluster.delay(0.15, followers);
@@ -51,6 +55,9 @@ function* restartUnheard(cluster: ScenarioCluster, context: FullScenarioContext)
   const unheard = yield* cluster.partition([candidate]);
   yield* cluster.heal(heartbeats, slow);
   yield* cluster.rest(0.1, 0.3);
+  const epochOf = (node: string): number => context.view.epochOf(node) ?? 0;
+  const isAhead = (): boolean => cluster.without([candidate]).every((node) => epochOf(node) < epochOf(candidate));
+  situation.require(unless(isAhead, `another node had reached the epoch of ${candidate}`));
   yield* context.start({ kind: crashKindOf(context.view), target: [candidate] }, { forMs: DOWN_MS });
   yield* cluster.rest(0.3, 0.5);
   yield* cluster.heal(unheard);

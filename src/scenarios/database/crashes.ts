@@ -1,8 +1,17 @@
 /** Scenarios that stop a node at a moment at which its files matter. */
 
-import type { FullScenario, FullScenarioContext, NodeId, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
+import type {
+  FullScenario,
+  FullScenarioContext,
+  InjectedFault,
+  NodeId,
+  ScenarioCluster,
+  ScenarioSteps,
+  ServiceView,
+} from '../../system/index.ts';
 import { replicaNodes } from '../faults.ts';
 import type { FaultShape } from '../registration.ts';
+import { Situation, unless } from '../situation.ts';
 import { crashKindOf, type FaultPlace, placesOfFaults, slowSyncs, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
@@ -14,11 +23,13 @@ const HELD_SYNC_MS = 300;
 const SYNCS_PER_FAILOVER = 4;
 /** Stretches a compaction, so that a crash can fall between two of its syncs. */
 const SLOW_SYNC_MS = 40;
+const MISSED_WRITES = 10;
 
 export const unsyncedAck: FullScenario<ServiceView> = {
   name: 'unsynced-ack',
   description:
     'While syncs are slow, all nodes lose power just after a write was acknowledged. Its key is read before any further write. Shows answers that come before the disk, also on a single node.',
+  situation: 'a sync is delayed before the power is cut',
   uses: [],
   usesAnyFault: true,
   unavailable(_service, view) {
@@ -29,11 +40,14 @@ export const unsyncedAck: FullScenario<ServiceView> = {
   },
   *run({ nodes, failoverMs = Infinity }, context) {
     const { view } = context;
+    const situation = new Situation(context);
+    const slowDisks: (InjectedFault | undefined)[] = [];
     const latencyMs = nodes.length === 1 ? HELD_SYNC_MS : Math.min(HELD_SYNC_MS, Math.ceil(failoverMs / SYNCS_PER_FAILOVER));
     for (let count = 0; count < CRASH_COUNT; count += 1) {
       const calmMs = view.nowMs();
       yield* context.until(() => view.hasWrittenSince(calmMs));
       const slow = yield* slowSyncs('all', latencyMs, context);
+      slowDisks.push(slow);
       const slowMs = view.nowMs();
       yield* context.until(() => view.hasWrittenSince(slowMs));
       const pause = view.allows('pause-load')
@@ -45,6 +59,8 @@ export const unsyncedAck: FullScenario<ServiceView> = {
       yield* context.readBack();
       if (pause !== undefined) yield* context.heal(pause);
     }
+    situation.require(situation.met(slowDisks, 'no sync was delayed'));
+    return situation.result;
   },
 };
 
@@ -56,16 +72,19 @@ export const laggingVoter: FullScenario<ServiceView> = {
   name: 'lagging-voter',
   description:
     'Followers that are behind elect a leader while their syncs are slow, and crash. The old leader then replaces the new one. Shows a vote or an entry that is answered before it is stored. The crash comes once at the election, and once at the first acknowledged write.',
+  situation: 'the voters have missed several writes, and their syncs are delayed during the election',
   uses: ['partition', 'kill', 'kill-all'],
   usesAnyFault: true,
   needs: ['failover'],
   places: (view) => view.clusters,
   *run(service, context) {
     const cluster = yield* context.cluster(service);
-    yield* crashLaggingVoters(cluster.awaitLeader, cluster, context);
+    const situation = new Situation(context, cluster);
+    yield* crashLaggingVoters(cluster.awaitLeader, cluster, context, situation);
     yield* cluster.rest(0.6, 0.8);
     yield* cluster.awaitWrite();
-    yield* crashLaggingVoters(cluster.awaitSuccessor, cluster, context);
+    yield* crashLaggingVoters(cluster.awaitSuccessor, cluster, context, situation);
+    return situation.result;
   },
 };
 
@@ -74,11 +93,12 @@ function* crashLaggingVoters(
   awaitLeader: (nodes: readonly NodeId[]) => ScenarioSteps<NodeId>,
   cluster: ScenarioCluster,
   context: FullScenarioContext,
+  situation: Situation,
 ): ScenarioSteps {
   const oldLeader = cluster.leader();
   const voters = cluster.minorityWith(cluster.oneOf(cluster.without([oldLeader])), [oldLeader]);
   const lag = yield* cluster.partition(voters);
-  yield* cluster.rest(0.3, 0.5);
+  yield* situation.await(situation.acknowledged(cluster.without(voters), MISSED_WRITES), { orRest: [0.3, 0.5] });
   yield* cluster.awaitWrite(cluster.without(voters));
 
   const oldSide = cluster.minorityWith(oldLeader, voters);
@@ -94,8 +114,9 @@ function* crashLaggingVoters(
   yield* context.start({ kind: crashKindOf(context.view), target: voters }, { forMs: DOWN_MS, onEnd });
   const newLeaderCut = yield* cluster.partition([newLeader]);
   if (slow !== undefined) yield* context.heal(slow);
+  situation.require(situation.met([slow], `no sync of ${voters.join(', ')} was delayed`));
   yield* cluster.heal(oldSideCut);
-  // Some programs are ready only with a leader, and a node that misses its `readyTimeout` stays down until the load ends.
+  // Some programs are ready only with a leader, and would miss their `readyTimeout`.
   if (!(yield* context.waitFor(() => areVotersBack, context.view.plan.phases.readyTimeoutMs / 2))) {
     yield* context.giveUp(`without ${newLeader}, its voters did not become ready again`, 'Raise `readyTimeout`');
   }
@@ -107,6 +128,7 @@ export const interruptedCompaction: FullScenario<FaultPlace> = {
   name: 'interrupted-compaction',
   description:
     'A node loses power or is killed while it writes a snapshot or compacts its files. Shows files that disagree after the restart.',
+  situation: 'a crash comes during the task, which then runs again to its end',
   uses: ['kill'],
   usesAnyFault: true,
   places: (view) =>
@@ -142,6 +164,16 @@ export const interruptedCompaction: FullScenario<FaultPlace> = {
     }
     if (!wasInterrupted)
       yield* context.giveUp(`each ${kind} was answered before its node stopped`, 'Let the fault answer only when its work is done');
+    const situation = new Situation(context);
+    if (!situation.isSought) return undefined;
+
+    // The next task may take over what the interrupted one has left, and only a restart reads the result.
+    const calmMs = view.nowMs();
+    yield* context.until(() => view.hasWrittenSince(calmMs));
+    yield* context.heal(yield* context.inject({ kind, target }, { mayBeIdle: true }));
+    situation.require(unless(() => view.faults(kind).at(-1)?.report.state === 'in-force', `the ${kind} after the crashes did not succeed`));
+    yield* context.start({ kind: crashKindOf(view), target }, { forMs: DOWN_MS });
+    return situation.result;
   },
 };
 

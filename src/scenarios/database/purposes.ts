@@ -9,6 +9,8 @@ import type {
   SystemFaultView,
 } from '../../system/index.ts';
 
+const DOWN_MS = 20;
+
 /** A fault of the system. If it has none that suits, the service is the only place, so that a pass names the scenario. */
 export interface FaultPlace {
   readonly name: string;
@@ -51,4 +53,12 @@ export function* slowSyncs(
 /** The first one that the run may inject. */
 export function snapshotFaultOf(view: FullScenarioView): SystemFaultView | undefined {
   return faultsFor('snapshot', view).find(({ name }) => view.allows(name));
+}
+
+/** All nodes lose power at once, or are killed. Nothing happens if the system need not survive that. */
+export function* restartAll(service: ServiceView, context: FullScenarioContext): ScenarioSteps {
+  const { view } = context;
+  if (!view.allows('kill-all')) return;
+  yield* context.start({ kind: view.allows('power-cut-all') ? 'power-cut' : 'kill', target: service.target('all') }, { forMs: DOWN_MS });
+  yield* context.awaitEnd();
 }

@@ -9,6 +9,7 @@ import type {
   ServiceView,
   SystemFaultView,
 } from '../../system/index.ts';
+import { Situation, unless } from '../situation.ts';
 import { crashKindOf, faultsFor, slowSyncs, snapshotFaultOf, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
@@ -20,6 +21,7 @@ const AWAITED_FAILOVERS = { forced: 8, unforced: 2 } as const;
 /** Without a fault for snapshots, the load gets this long to pass the system's own threshold. */
 const FILLING_MS = 1500;
 const FILLING_OPERATIONS_MAX = 3000;
+const NEWER_WRITES = 20;
 
 const common = {
   usesAnyFault: true,
@@ -37,19 +39,22 @@ export const snapshotCatchUp: FullScenario<ServiceView> = {
   name: 'snapshot-catch-up',
   description:
     'A leader is partitioned with unreplicated writes while the others compact their logs. It returns by a snapshot, and then gets the first chance to lead. If the cluster can spare another node, that one returns only then. Shows what a snapshot lacks, conflicts that stay behind it, and gaps that are passed on.',
+  situation: 'the node has missed dozens of writes and a delete, and installs a snapshot',
   uses: ['partition'],
   *run(service, context) {
     const cluster = yield* context.cluster(service);
+    const situation = new Situation(context, cluster);
     const node = cluster.leader();
     const latecomers = cluster.minorityWith(node).slice(1, 2);
     yield* cluster.partition(latecomers);
-    const absence = yield* leaveBehind(node, cluster, context, latecomers);
+    const absence = yield* leaveBehind(node, cluster, context, situation, latecomers);
     const slow = yield* cluster.delay(0.25, [node]);
     yield* cluster.heal(absence.cut);
     yield* awaitSnapshot(absence, cluster, context);
     yield* cluster.rest(0.3, 0.4);
     yield* cluster.heal(slow);
     yield* offerLead(node, cluster, latecomers);
+    return situation.result;
   },
 };
 
@@ -58,20 +63,30 @@ export const snapshotRestart: FullScenario<ServiceView> = {
   name: 'snapshot-restart',
   description:
     'A follower with slow syncs gets a snapshot, loses power or is killed as soon as that is seen, and then gets the first chance to lead. Shows a snapshot that is not stored, or that disagrees with the log beside it.',
+  situation: 'the node has missed dozens of writes and a delete, and installs a snapshot while its syncs are delayed',
   uses: ['partition', 'kill', 'kill-all'],
   *run(service, context) {
     const cluster = yield* context.cluster(service);
+    const situation = new Situation(context, cluster);
     const node = cluster.oneOf(cluster.without([cluster.leader()]));
-    const absence = yield* leaveBehind(node, cluster, context);
+    const crash = { kind: crashKindOf(context.view), target: [node] };
+    // A node may treat a snapshot differently if it is the first thing that it gets after its start.
+    if (situation.isSought && (context.turn ?? 0) % 2 === 1) {
+      yield* context.start(crash, { forMs: DOWN_MS });
+      yield* context.awaitEnd();
+    }
+    const absence = yield* leaveBehind(node, cluster, context, situation);
     const slow = yield* slowSyncs([node], SLOW_SYNC_MS, context);
     yield* cluster.heal(absence.cut);
     yield* awaitSnapshot(absence, cluster, context);
     yield* cluster.rest(0, cluster.oneOf([0, 0, 0.3]));
-    yield* context.start({ kind: crashKindOf(context.view), target: [node] }, { forMs: DOWN_MS });
+    yield* context.start(crash, { forMs: DOWN_MS });
     if (slow !== undefined) yield* context.heal(slow);
     yield* context.awaitEnd();
+    situation.require(situation.met([slow], `no sync of ${node} was delayed`));
     yield* cluster.rest(0.6, 0.8);
     yield* offerLead(node, cluster);
+    return situation.result;
   },
 };
 
@@ -80,18 +95,24 @@ export const interruptedTransfer: FullScenario<ServiceView> = {
   name: 'interrupted-transfer',
   description:
     'A follower that needs a snapshot returns on slow links, which are cut again and again, and the leader is replaced meanwhile. Shows snapshots that are half installed, or joined from the parts of two.',
+  situation: 'the follower has missed dozens of writes, and its links are cut again before it installs a snapshot',
   uses: ['partition', 'hold', 'delay'],
   *run(service, context) {
     const cluster = yield* context.cluster(service);
+    const situation = new Situation(context, cluster);
     const leader = cluster.leader();
     const node = cluster.oneOf(cluster.without([leader]));
-    const absence = yield* leaveBehind(node, cluster, context);
+    const absence = yield* leaveBehind(node, cluster, context, situation);
     const slow = yield* cluster.delay(0.2, [leader, node]);
+    const isWaiting = (): boolean => context.view.replicas.snapshotCountOf(node) === absence.snapshotCount;
     let { cut } = absence;
     for (let count = 0; count < 2; count += 1) {
       yield* cluster.heal(cut);
       yield* cluster.rest(0.1, 0.6);
       cut = yield* cluster.partition([node]);
+      if (count === 0) situation.require(unless(isWaiting, `${node} had installed the snapshot before its links were cut`));
+      // A partition only stalls a stream.
+      if (situation.isSought) yield* resetLinks(node, cluster.without([node]), context);
       yield* cluster.rest(0.1, 0.3);
     }
     yield* cluster.heal(cut);
@@ -102,6 +123,7 @@ export const interruptedTransfer: FullScenario<ServiceView> = {
     yield* cluster.awaitLeader(cluster.without([leader]));
     yield* awaitSnapshot(absence, cluster, context);
     yield* cluster.rest(0.3, 0.5);
+    return situation.result;
   },
 };
 
@@ -110,23 +132,27 @@ export const outdatedSnapshot: FullScenario<ServiceView> = {
   name: 'outdated-snapshot',
   description:
     'The first transfer of a snapshot is held until the follower has caught up by another one. Shows a snapshot that replaces newer state.',
+  situation: 'the follower installs a snapshot and gets newer writes while earlier messages of the leader are held',
   uses: ['partition', 'hold'],
   needs: ['reordering', 'failover'],
   *run(service, context) {
     const cluster = yield* context.cluster(service);
+    const situation = new Situation(context, cluster);
     const leader = cluster.leader();
     const node = cluster.oneOf(cluster.without([leader]));
-    const absence = yield* leaveBehind(node, cluster, context);
+    const absence = yield* leaveBehind(node, cluster, context, situation);
     // The leader begins the transfer when it hears from the follower.
     const answers = yield* cluster.hold([node], [leader]);
     yield* cluster.heal(absence.cut);
-    yield* cluster.rest(0.3, 0.4);
+    yield* situation.try(situation.met(answers, `${node} did not answer`), { orRest: [0.3, 0.4] });
     const transfer = yield* context.inject({ kind: 'hold', from: cluster.targetOf([leader]), to: [node], count: 2 });
     yield* cluster.heal(answers);
     yield* awaitSnapshot(absence, cluster, context);
-    yield* cluster.rest(0.4, 0.6);
+    situation.require(situation.met([transfer], `no message to ${node} was held`));
+    yield* situation.await(situation.acknowledged(cluster.nodes, NEWER_WRITES), { orRest: [0.4, 0.6] });
     yield* context.heal(transfer);
     yield* cluster.rest(0.4, 0.6);
+    return situation.result;
   },
 };
 
@@ -141,6 +167,7 @@ function* leaveBehind(
   node: NodeId,
   cluster: ScenarioCluster,
   context: FullScenarioContext,
+  situation: Situation,
   away: readonly NodeId[] = [],
 ): ScenarioSteps<Absence> {
   const { view } = context;
@@ -148,18 +175,22 @@ function* leaveBehind(
   const wasLeader = cluster.leader() === node;
   const cut = yield* cluster.partition([node]);
   if (wasLeader) yield* cluster.awaitLeader(others);
-  else yield* cluster.rest(0.3, 0.5);
+  else if (!situation.isSought) yield* cluster.rest(0.3, 0.5);
   yield* cluster.awaitWrite(others);
+  yield* situation.awaitAbsence(node, others);
 
   const fault = snapshotFaultOf(view);
   if (fault !== undefined) yield* compact(fault, others, cluster, context);
   else if (view.allowsFullSpeed) yield* context.atFullSpeed(FILLING_MS, FILLING_OPERATIONS_MAX);
   else yield* context.sleep(FILLING_MS);
   // A connection that outlasts the partition would still deliver the entries that were sent into it.
-  if (view.allows('reset')) {
-    yield* context.heal(yield* context.inject({ kind: 'reset', from: [node], to: others, bothWays: true }, { mayBeIdle: true }));
-  }
+  yield* resetLinks(node, others, context);
   return { node, cut, snapshotCount: view.replicas.snapshotCountOf(node) };
+}
+
+function* resetLinks(node: NodeId, others: readonly NodeId[], context: FullScenarioContext): ScenarioSteps {
+  if (!context.view.allows('reset')) return;
+  yield* context.heal(yield* context.inject({ kind: 'reset', from: [node], to: others, bothWays: true }, { mayBeIdle: true }));
 }
 
 /** A node may refuse for a while, for example because it is still sending its last snapshot. */

@@ -1,0 +1,138 @@
+/**
+ * Follows whether the situation of a scenario arises. From edition 2 on, a step ends at its evidence. In edition 1, and for a service of an
+ * application, it ends after a share of the failover time, and nothing is looked for.
+ */
+import type { FullScenarioContext, InjectedFault, NodeId, ScenarioCluster, ScenarioSteps } from '../system/index.ts';
+
+/** Returns what is still missing, as a clause. Undefined if the evidence is there. */
+export type Evidence = () => string | undefined;
+
+type Nodes = readonly NodeId[];
+
+interface WaitOptions {
+  /** The rest of edition 1, between two shares of the shortest failover. Default: none. */
+  readonly orRest?: readonly [least: number, most: number];
+  /** Default: twice the longest failover. */
+  readonly withinMs?: number;
+}
+
+const AWAITED_FAILOVERS = 2;
+/** More than the few entries that a store keeps behind a snapshot. */
+const MISSED_WRITES = 30;
+
+export class Situation {
+  /** False in edition 1. */
+  readonly isSought: boolean;
+  readonly #context: FullScenarioContext;
+  readonly #cluster: ScenarioCluster | undefined;
+  #lack: string | undefined;
+
+  constructor(context: FullScenarioContext, cluster?: ScenarioCluster) {
+    this.isSought = context.clients !== undefined;
+    this.#context = context;
+    this.#cluster = cluster;
+  }
+
+  /** For `run` to return. */
+  get result(): true | string {
+    return this.#lack ?? true;
+  }
+
+  /** Waits for the evidence, which the situation needs. */
+  *await(evidence: Evidence, options: WaitOptions = {}): ScenarioSteps {
+    yield* this.try(evidence, options);
+    this.require(evidence);
+  }
+
+  /** Waits for the evidence, but the situation can do without it. */
+  *try(evidence: Evidence, { orRest, withinMs }: WaitOptions = {}): ScenarioSteps {
+    const cluster = this.#cluster;
+    if (this.isSought)
+      yield* this.#context.waitFor(() => evidence() === undefined, withinMs ?? (cluster && AWAITED_FAILOVERS * cluster.longMs));
+    else if (orRest !== undefined && cluster !== undefined) yield* cluster.rest(...orRest);
+  }
+
+  require(evidence: Evidence): void {
+    if (this.isSought) this.#lack ??= evidence();
+  }
+
+  /** The others go on without this node for dozens of writes, and delete keys that it holds. */
+  *awaitAbsence(node: NodeId, others: Nodes, options: WaitOptions = {}): ScenarioSteps {
+    const { clients } = this.#context;
+    const writeCount = this.counter('writes', others, 'ok');
+    const deleteCount = this.counter('deletes', others, 'ok');
+    if (clients !== undefined) yield* clients.deleteKeys();
+    yield* this.await(() => {
+      if (writeCount() < MISSED_WRITES) return `${node} missed only ${writeCount()} of the ${MISSED_WRITES} writes that it should`;
+      return clients?.hasDeletes === true && deleteCount() === 0 ? `${node} missed no delete` : undefined;
+    }, options);
+  }
+
+  /** With `appliesOnce`: waits until a call has succeeded whose client has not got the reply. `repeatCalls` must follow. */
+  *withholdReplies(): ScenarioSteps {
+    const { clients } = this.#context;
+    if (clients?.repeatsCalls !== true) return;
+    yield* clients.withholdReplies();
+    yield* this.await(unless(() => clients.withheldCount() > 0, 'no call succeeded that could be repeated'));
+  }
+
+  *repeatCalls(): ScenarioSteps {
+    const { clients } = this.#context;
+    if (clients?.repeatsCalls !== true) return;
+    this.require(unless(() => clients.withheldCount() > 0, 'the timeout of the clients did not let a call wait for its repeat'));
+    yield* clients.repeatCalls();
+  }
+
+  /** Counts the attempts at these nodes that are sent from now on. */
+  counter(of: 'reads' | 'writes' | 'deletes', nodes: Nodes, outcome?: 'ok' | 'unanswered'): () => number {
+    const { clients, view } = this.#context;
+    const query = { of, nodes, sinceMs: view.nowMs(), ...(outcome !== undefined && { outcome }) };
+    return () => clients?.count(query) ?? 0;
+  }
+
+  /** These nodes acknowledge so many writes that are sent from now on. */
+  acknowledged(nodes: Nodes, wanted: number): Evidence {
+    return atLeast(wanted, this.counter('writes', nodes, 'ok'), `${nodes.join(', ')} acknowledged`, 'write');
+  }
+
+  /** The node takes so many writes from now on, and gives no clear answer. */
+  unanswered(node: NodeId, wanted = 1): Evidence {
+    return atLeast(wanted, this.counter('writes', [node], 'unanswered'), `${node} kept open`, 'write');
+  }
+
+  /** Clients send a read to one of these nodes from now on. */
+  askedToRead(nodes: Nodes): Evidence {
+    return atLeast(1, this.counter('reads', nodes), `${nodes.join(', ')} got`, 'read');
+  }
+
+  /** How many messages or syncs these faults have met so far. */
+  affectedCount(faults: readonly (string | InjectedFault | undefined)[]): number {
+    const ids = faults.map((fault) => (typeof fault === 'object' ? fault.id : fault));
+    const reports = this.#context.view.faults().filter(({ report }) => ids.includes(report.id));
+    return reports.reduce((sum, { report }) => {
+      const { affected = 0, delayed = 0 } = Object(report.effect);
+      return sum + affected + delayed;
+    }, 0);
+  }
+
+  /** One of these faults has met a message or a sync. */
+  met(faults: readonly (string | InjectedFault | undefined)[], lack: string): Evidence {
+    return unless(() => this.affectedCount(faults) > 0, lack);
+  }
+}
+
+export function unless(isSeen: () => boolean, lack: string): Evidence {
+  return () => (isSeen() ? undefined : lack);
+}
+
+export function allOf(...parts: readonly Evidence[]): Evidence {
+  return () => parts.map((part) => part()).find((lack) => lack !== undefined);
+}
+
+function atLeast(wanted: number, count: () => number, who: string, noun: string): Evidence {
+  return () => {
+    const seen = count();
+    if (seen >= wanted) return undefined;
+    return seen === 0 ? `${who} no ${noun} in time` : `${who} only ${seen} of ${wanted} ${noun}s in time`;
+  };
+}
