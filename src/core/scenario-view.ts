@@ -59,6 +59,8 @@ export interface FullScenarioView extends ScenarioView {
   readonly pursuesGoals: boolean;
   /** Whether `atFullSpeed` may be called: the user has given no rate. */
   readonly allowsFullSpeed: boolean;
+  /** Whether single messages between nodes can be lost or held. On a stream, one that is held stalls its whole connection. */
+  readonly losesMessages?: boolean;
   /** Those that suit this number of nodes. `allows` says which of them the run may inject. */
   readonly systemFaults: readonly SystemFaultView[];
   readonly replicas: ReplicaView;

@@ -244,7 +244,8 @@ export class Replicas {
   *settle(): Script<boolean> {
     yield* this.rest(0.4, 0.5);
     const serves = yield* this.awaitWrite(this.nodes, this.view.plan.phases.convergenceMs);
-    yield* this.rest(0.2, 0.3);
+    // Without a reported leader, the next scenario needs the writes of this time to find one.
+    if (this.view.clients === undefined || this.#reportedLeader() === undefined) yield* this.rest(0.2, 0.3);
     return serves;
   }
 

@@ -25,6 +25,7 @@ export interface RunView {
   readonly clusters: readonly string[];
   /** As in `FullScenarioView`. */
   readonly isDurable?: boolean | undefined;
+  readonly losesMessages?: boolean;
   /** Why an attached cluster cannot have this random fault or kind, so that adding it is no remedy. Undefined if it can. */
   whyImpossible?(fault: string): string | undefined;
   /** The time since the load began. It stops when the load ends. */

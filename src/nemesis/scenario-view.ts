@@ -69,6 +69,7 @@ export function createScenarioView(run: RunView, agenda: Agenda): ViewWithAgenda
     hasFailovers: agenda.groups.includes('failover'),
     pursuesGoals: pursuesGoals(plan),
     allowsFullSpeed: aims?.allowsFullSpeed === true,
+    losesMessages: run.losesMessages === true,
     systemFaults: systemFaults(run),
     replicas: run.replicas,
     reportsSnapshots: () => run.replicas.countsSnapshots() || logsSnapshots(run),

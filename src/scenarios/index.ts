@@ -12,6 +12,7 @@ import { resetStorm } from './application/reset-storm.ts';
 import { rollingPause } from './application/rolling-pause.ts';
 import { silentConnections } from './application/silent-connections.ts';
 import { sleepingWorker } from './application/sleeping-worker.ts';
+import { lateAppend } from './cluster/late-append.ts';
 import * as logs from './cluster/logs.ts';
 import * as outages from './cluster/outages.ts';
 import * as votes from './cluster/votes.ts';
@@ -48,7 +49,7 @@ export const registry: readonly Registration[] = [
   { scenario: outages.restartAfterFailovers, group: 'failover', snapshots: 'odd' },
   { scenario: votes.splitVote, group: 'failover' },
   { scenario: logs.unansweredLeader, group: 'failover' },
-  { scenario: logs.lateAppend, group: 'failover', snapshots: 'odd' },
+  { scenario: lateAppend, group: 'failover', snapshots: 'odd' },
   { scenario: votes.lateVotes, group: 'failover' },
   { scenario: votes.voterRestarts, group: 'failover' },
   { scenario: outages.mixedFaults, group: 'failover' },

@@ -182,6 +182,7 @@ export class RunFaults {
       counts,
       clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
       isDurable: durabilityOf(system, plan),
+      losesMessages: support.messages,
       ...defined({ whyImpossible: this.#explainerOfWorld(support) }),
       clients: this.#options.clients,
       isStuck: () => this.isStuck,

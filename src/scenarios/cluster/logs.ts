@@ -6,8 +6,6 @@ import { allOf, Situation, unless } from '../situation.ts';
 const FEW = 3;
 const SEVERAL = 10;
 const MANY = 40;
-/** A transport may send again only after a timeout of its own, which is often a second or two. */
-const RESEND_WITHIN_MS = 3000;
 
 export const deposedLeader: FullScenario<ServiceView> = {
   name: 'deposed-leader',
@@ -196,37 +194,6 @@ export const figureEight: FullScenario<ServiceView> = {
     yield* cluster.heal(requests, unsent, secondCut);
     yield* cluster.awaitElection(second, followers);
     yield* cluster.awaitWrite(followers);
-    return situation.result;
-  },
-};
-
-export const lateAppend: FullScenario<ServiceView> = {
-  name: 'late-append',
-  description:
-    'Up to two connections from the leader to each follower are held while newer ones work, and are released when the leader is paused. Shows old messages that undo newer ones.',
-  situation: 'newer messages of the leader carry several writes while older ones are held',
-  uses: ['partition', 'hold', 'pause'],
-  needs: ['reordering', 'failover'],
-  places: (view) => view.clusters,
-  *run(service, context) {
-    const cluster = yield* context.cluster(service);
-    const situation = new Situation(context, cluster);
-    const leader = cluster.leader();
-    const followers = cluster.without([leader]);
-    const held = yield* context.inject({ kind: 'hold', from: cluster.targetOf([leader]), to: service.target(), count: 2 });
-    const withinMs = Math.max(RESEND_WITHIN_MS, cluster.longMs);
-    yield* situation.await(unless(() => situation.affectedCount([held]) >= followers.length, 'not every follower had a message held'));
-    const overtaken = situation.acknowledged(cluster.nodes, SEVERAL);
-    const stillLeads = unless(
-      () => (context.view.leaderOf(service) ?? leader) === leader,
-      `${leader} was replaced while its messages were held`,
-    );
-    yield* situation.try(() => (stillLeads() === undefined ? overtaken() : undefined), { orRest: [0.6, 1], withinMs });
-    situation.require(allOf(stillLeads, overtaken));
-    yield* context.inject({ kind: 'pause', target: cluster.targetOf([leader]) });
-    yield* cluster.rest(0.05, 0.1);
-    yield* context.heal(held);
-    yield* cluster.awaitSuccessor(followers);
     return situation.result;
   },
 };
