@@ -20,6 +20,8 @@ const firstEditions = {
   'fuse-disks-in-local': 2,
   /** The scenarios of a cluster wait for the evidence of their situation, and have snapshots throughout. A wait in vain is judged. */
   situations: 2,
+  /** In `namespaces`, a new connection across a cut times out even at a proxy. Where it cannot, the pass of an application says so. */
+  'connect-timeouts': 2,
 } as const;
 
 interface WithEdition {

@@ -24,6 +24,7 @@ import {
   type Finding,
   type Goal,
   type HistoryEvent,
+  hasDefault,
   isJsonObject,
   isTraced,
   type JsonObject,
@@ -449,6 +450,7 @@ class LocalRun {
     const world = worldNamed(plan.world);
     const faults = possibleFaults(plan);
     const kinds = faults.map(({ kind }) => kind);
+    const ofMachines = { mayLosePower: kinds.includes('power-cut'), cutsProxyDials: hasDefault(plan, 'connect-timeouts') };
     const settings = {
       runId: this.#writer.runId,
       runFolder: this.#writer.dir,
@@ -461,7 +463,7 @@ class LocalRun {
       stopTimeoutMs: plan.phases.stopMs,
       credentials: this.#credentials,
       forStdio: { config: plan.system.config, workload: plan.workload.name },
-      machines: world.privateNamespaces ? namespaceMachines(this.#traffic(), kinds.includes('power-cut')) : undefined,
+      machines: world.privateNamespaces ? namespaceMachines(this.#traffic(), ofMachines) : undefined,
       separateClocks: kinds.includes('clock'),
       diskMethod: diskMethodOf({ plan, system }),
       secrets: this.#secrets.forNodes(this.#options.environment ?? {}),

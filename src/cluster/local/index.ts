@@ -22,7 +22,7 @@ export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
 export { openLogPart, readLastLines } from './log-file.ts';
 export { LogLines } from './log-pipe.ts';
 export type { PortLink } from './machines.ts';
-export { CONTAINER_FAILED, type Container, type Machines, type MachinesOptions, type Wiring } from './machines.ts';
+export { CONTAINER_FAILED, type Container, type DialledPort, type Machines, type MachinesOptions, type Wiring } from './machines.ts';
 export { controlCall, createModuleCalls, type ModuleCall, type ModuleCalls } from './module-calls.ts';
 export { canSetClocks } from './node-clocks.ts';
 export type { KeptCluster, NodeSecrets } from './node-context.ts';

@@ -231,7 +231,8 @@ function connectNodes({ addresses, portPool, machines, proxies }: OpenCluster, d
   addresses.reserve(portPool, (error) => {
     if (error !== undefined || machines === undefined) return done(error);
     const portOf = (node: NodeId, name: string) => addresses.namedPort(node, name);
-    machines.connect({ proxyPorts: proxies.ports(), reserved: (node) => addresses.allPorts(node), portOf, portPool }, done);
+    const reserved = (node: NodeId) => addresses.allPorts(node);
+    machines.connect({ proxyPorts: proxies.ports(), dialledPorts: proxies.dialledPorts, reserved, portOf, portPool }, done);
   });
 }
 

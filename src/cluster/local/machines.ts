@@ -28,6 +28,8 @@ export type PortLink = Link & { readonly port: number | string };
 export interface Machines {
   /** Builds the network. Called once, when the proxies are open and before any node starts. */
   connect(wiring: Wiring, done: Done): void;
+  /** Called when the proxy of a client thread has opened, before the thread learns its address. */
+  proxyOpened(): void;
   /** The address on which the node's programs listen, and at which the harness dials them. */
   hostOf(node: NodeId): string;
   /** How a proxy dials a port of the node on behalf of `dialler`. */
@@ -97,6 +99,8 @@ export interface MachinesOptions {
 
 export interface Wiring {
   readonly proxyPorts: readonly ProxyPort[];
+  /** See `Proxies`. */
+  dialledPorts(dialler: Endpoint, target: Endpoint): readonly DialledPort[];
   /** The ports that are reserved for the node and its sidecars. */
   reserved(node: NodeId): readonly number[];
   /** The port of the node that has this name in `ProxyPort`. */
@@ -112,6 +116,15 @@ export interface ProxyPort {
   readonly name: string | undefined;
   /** The only node that dials it. Absent for a shared listener, which everybody dials. */
   readonly dialler?: NodeId;
+}
+
+/** A port of the harness's loopback interface at which the connections of one dialler to one node arrive. */
+export interface DialledPort {
+  readonly port: number;
+  /** Whether others dial it too, so that only the source address shows the dialler. */
+  readonly isShared: boolean;
+  /** Whether its connections carry frames, which still pass in one direction while the other is cut. */
+  readonly isFramed: boolean;
 }
 
 /**

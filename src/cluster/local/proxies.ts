@@ -27,7 +27,7 @@ import {
   openProxy,
   stream,
 } from '../../network/index.ts';
-import type { ProxyPort } from './machines.ts';
+import type { DialledPort, ProxyPort } from './machines.ts';
 import { type Machines, otherPortNames } from './machines.ts';
 import type { PortPool } from './ports.ts';
 
@@ -39,6 +39,8 @@ export interface Proxies {
   addresses(sidecar?: string): Readonly<Record<NodeId, string>>;
   /** The ports behind `peers` and `addresses`. */
   ports(): ProxyPort[];
+  /** The ports at which a node, or a client that opens its own connections, can dial the target now. None if the target is no node. */
+  dialledPorts(dialler: Endpoint, target: Endpoint): DialledPort[];
   connect(thread: ThreadId, node: NodeId): Connection;
   /** For a client that opens its own connections, in a protocol that the proxy does not parse. */
   address(thread: ThreadId, node: NodeId, done: (address: Address) => void, dialler?: 'program'): void;
@@ -88,7 +90,7 @@ interface ProxiesOptions {
 }
 
 export function openProxies(options: ProxiesOptions, done: (error: Error | undefined, proxies: Proxies) => void): void {
-  const { nodes, system, credentialsOf, table } = options;
+  const { nodes, system, table } = options;
   const listeners = createListeners(options.portPool);
   const clients = createClientProxies(options, listeners);
   /** Nodes dial the proxies of these ports themselves; the others only through a shared listener. */
@@ -114,6 +116,11 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       ...nodes.flatMap((dialler) =>
         directPorts.flatMap((name) => pairsOf(dialler, name).map(([node, { address }]) => ({ port: address.port, node, name, dialler }))),
       ),
+    ],
+    dialledPorts: (dialler, target) => [
+      ...dialledSharedPorts(options, sharedListeners, { dialler, target }),
+      ...dialledPairPorts(options, betweenNodes, directPorts, { dialler, target }),
+      ...clients.dialledPorts(dialler, target),
     ],
     connect: clients.connect,
     address: clients.address,
@@ -167,11 +174,8 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   }
 
   function openPair({ dialler, target, sidecar }: Pair, isGate: boolean, opened: Opened<LinkProxy>): void {
-    const service = serviceOf(system, target);
-    const isOfPeers = sidecar === undefined && service === serviceOf(system, dialler);
-    // Other protocols are a stream: if their bytes were read as frames, the proxy could wait forever for the rest of a frame.
-    const framing = isOfPeers && service.nodes.framed === true && credentialsOf(target).ca === undefined ? lengthPrefixed : stream;
-    const { describeFrame: describe } = service.observation;
+    const framing = isFramed(options, { dialler, target, sidecar }) ? lengthPrefixed : stream;
+    const { describeFrame: describe } = serviceOf(system, target).observation;
     const link = { from: dialler, to: target };
     const sent = (payload: Uint8Array): void => {
       const frame = describe(payload);
@@ -223,6 +227,34 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   }
 }
 
+function dialledSharedPorts(options: ProxiesOptions, listeners: readonly SharedListener[], ends: Ends): DialledPort[] {
+  const ofTarget = listeners.filter(({ node }) => node === ends.target);
+  return ofTarget.map(({ sidecar, listener }) => ({
+    port: listener.address.port,
+    isShared: true,
+    isFramed: isFramed(options, { ...ends, sidecar }),
+  }));
+}
+
+function dialledPairPorts(
+  options: ProxiesOptions,
+  betweenNodes: ReadonlyMap<string, LinkProxy>,
+  names: readonly Door['sidecar'][],
+  ends: Ends,
+): DialledPort[] {
+  return names.flatMap((sidecar) => {
+    const port = betweenNodes.get(pairKey(sidecar, ends.dialler, ends.target))?.address.port;
+    return port === undefined ? [] : { port, isShared: false, isFramed: isFramed(options, { ...ends, sidecar }) };
+  });
+}
+
+/** Other protocols are a stream: if their bytes were read as frames, the proxy could wait forever for the rest of a frame. */
+function isFramed({ nodes, system, credentialsOf }: ProxiesOptions, { dialler, target, sidecar }: Pair): boolean {
+  const service = serviceOf(system, target);
+  const isOfPeers = sidecar === undefined && nodes.includes(dialler) && service === serviceOf(system, dialler);
+  return isOfPeers && service.nodes.framed === true && credentialsOf(target).ca === undefined;
+}
+
 /** A node gets addresses of its own for the others of its service, the nodes of the services that it needs, and those that it can know by a host name. */
 function isToldOf(system: ResolvedSystem, dialler: NodeId, target: NodeId): boolean {
   const from = serviceOf(system, dialler);
@@ -238,7 +270,7 @@ function createClientProxies(options: ProxiesOptions, listeners: ReturnType<type
   /** Connections of clients that wait at a shared listener until their proxy is open. */
   const callers = new Set<Socket>();
 
-  return { connect: connectTo, address, pass, dropCallers };
+  return { connect: connectTo, address, dialledPorts, pass, dropCallers };
 
   function connectTo(thread: ThreadId, node: NodeId): Connection {
     const credentials = credentialsOf(node);
@@ -261,6 +293,12 @@ function createClientProxies(options: ProxiesOptions, listeners: ReturnType<type
     else setImmediate(answer);
   }
 
+  /** Without the proxy of `connect`: our own connections have no connect timeout, and would only resume later after a cut. */
+  function dialledPorts(thread: ThreadId, node: NodeId): DialledPort[] {
+    const port = clientProxies.get(clientKey(thread, node, 'address'))?.proxy?.address.port;
+    return port === undefined ? [] : [{ port, isShared: false, isFramed: false }];
+  }
+
   function pass(caller: Socket, thread: ThreadId, door: Door): void {
     const state = clientProxyOf(thread, door.node, 'address', door);
     if (state.proxy !== undefined) return state.proxy.take(caller);
@@ -277,7 +315,7 @@ function createClientProxies(options: ProxiesOptions, listeners: ReturnType<type
 
   /** `door`: where the proxy leads, if not to the node's client port. */
   function clientProxyOf(thread: ThreadId, node: NodeId, use: ClientUse, door?: Door): PendingConnection {
-    const key = `${thread}>${node} ${use}${door === undefined ? '' : `/${door.sidecar ?? ''}`}`;
+    const key = clientKey(thread, node, use, door);
     const known = clientProxies.get(key);
     if (known !== undefined) return known;
     const state: PendingConnection = { proxy: undefined, waiting: [] };
@@ -293,6 +331,7 @@ function createClientProxies(options: ProxiesOptions, listeners: ReturnType<type
     listeners.open(link, use === 'address', (error, proxy) => {
       if (error !== undefined) return options.failed(error);
       state.proxy = proxy;
+      machines?.proxyOpened();
       for (const ready of state.waiting.splice(0)) ready();
     });
     return state;
@@ -379,8 +418,14 @@ interface Pair extends Pick<Door, 'sidecar'> {
   readonly target: NodeId;
 }
 
+type Ends = Pick<Pair, 'dialler' | 'target'>;
+
 function pairKey(sidecar: string | undefined, dialler: NodeId, target: NodeId): string {
   return `${sidecar ?? ''}/${dialler}>${target}`;
+}
+
+function clientKey(thread: ThreadId, node: NodeId, use: ClientUse, door?: Door): string {
+  return `${thread}>${node} ${use}${door === undefined ? '' : `/${door.sidecar ?? ''}`}`;
 }
 
 type Opened<T> = (error: Error | undefined, opened?: T) => void;

@@ -1,6 +1,7 @@
 /** The addresses of one cluster. Each cluster of a process has its own subnet, because the kernel still tracks the connections of the last one. */
 import { type Endpoint, isClient, type NodeId } from '../../core/index.ts';
 
+export const LOOPBACK = '127.0.0.1';
 const FIRST_SUBNET = 100;
 const SUBNET_COUNT = 100;
 /** Nodes have the last bytes below that of the router. */

@@ -2,10 +2,14 @@
  * Makes the router follow the link table: nftables drops every packet on a cut link, whatever its port and protocol, and counts it for the
  * fault. A TCP connection stalls in both directions while either of its links is cut, as in the proxies. The sender gets no
  * error: a client could take "unreachable" for proof that its request was never sent. A fault may also drop a random share of the packets.
+ *
+ * A connection to a proxy ends at the router, whose kernel would complete the handshake during a cut. So its SYN is dropped as well, and
+ * the dialler's connect timeout can fire. The proxy itself stalls the connections that are open.
  */
-import { getOrInsert, type Link, type NodeId } from '../../core/index.ts';
+import { type Endpoint, getOrInsert, type Link, type NodeId } from '../../core/index.ts';
 import type { LinkTable } from '../../network/index.ts';
-import type { Addresses } from './addresses.ts';
+import type { DialledPort, Wiring } from '../local/index.ts';
+import { type Addresses, LOOPBACK } from './addresses.ts';
 import { blackholeRules } from './blackholes.ts';
 import { runNft } from './tools.ts';
 
@@ -18,16 +22,24 @@ export const cutChains = `
 
 const SHARE_STEPS = 10_000;
 
-interface Router {
+interface Router extends Pick<Wiring, 'dialledPorts'> {
   /** The name of the nftables table. */
   readonly rules: string;
   readonly addresses: Addresses;
   /** The ports of the proxies that lead to each node. */
   readonly proxyPorts: readonly { readonly node: NodeId; readonly port: number }[];
+  /** Whether a cut drops the SYN of a connection to a proxy. */
+  readonly cutsProxyDials: boolean;
 }
 
-/** Returns a function that ends it. */
-export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: Router, failed: (error: unknown) => void): () => void {
+export interface Cuts {
+  /** To be called when `dialledPorts` has changed. */
+  update(): void;
+  stop(): void;
+}
+
+export function followCuts(table: LinkTable, router: Router, failed: (error: unknown) => void): Cuts {
+  const { rules, addresses, proxyPorts, dialledPorts, cutsProxyDials } = router;
   /** By fault. */
   const counters = new Map<string, string>();
   /** The faults that drop only a share. Each has a second counter, for all packets. */
@@ -46,9 +58,12 @@ export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: R
       });
     return counts.get(fault) ?? { seen: 0, affected: 0 };
   });
-  return () => {
-    isOver = true;
-    stop();
+  return {
+    update: () => attempt(update),
+    stop() {
+      isOver = true;
+      stop();
+    },
   };
 
   function attempt(act: () => void): void {
@@ -75,6 +90,7 @@ export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: R
         `add counter ip ${rules} ${counter}`,
         ...rule(links, `counter name ${counter}`),
         ...rule(onlyReversed(links), `meta l4proto tcp counter name ${counter}`),
+        ...dialRule(links, `counter name ${counter}`),
       ];
     });
     const next = [
@@ -82,11 +98,33 @@ export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: R
       ...counting,
       ...rule(onlyReversed(all), 'meta l4proto tcp drop'),
       ...rule(all, 'drop'),
+      ...dialRule(all, 'drop'),
       ...table.losses().flatMap(losing),
     ].join('\n');
     if (next === activeRules) return;
     runNft(`flush chain ip ${rules} cuts\n${next}\n`);
     activeRules = next;
+  }
+
+  /** Selects the SYNs to proxies that these cut links stop. A handshake needs both directions, so either end may be the dialler. */
+  function dialRule(links: readonly Link[], action: string): string[] {
+    if (!cutsProxyDials) return [];
+    const dials = new Set([...links, ...onlyReversed(links)].flatMap(stoppedDials));
+    if (dials.size === 0) return [];
+    const selection = `ip daddr ${LOOPBACK} tcp flags & (syn | ack) == syn ip saddr . tcp dport { ${[...dials].join(', ')} }`;
+    return [`add rule ip ${rules} cuts ${selection} ${action}`];
+  }
+
+  /** Frames pass a one-way cut in the other direction, so they still need their connection. */
+  function stoppedDials({ from, to }: Link): string[] {
+    const isCutBothWays = table.isCut([{ from, to }]) && table.isCut([{ from: to, to: from }]);
+    const stopped = dialledPorts(from, to).filter(({ isFramed }) => isCutBothWays || !isFramed);
+    return stopped.flatMap((dialled) => sourcesOf(from, dialled).map((source) => `${source} . ${dialled.port}`));
+  }
+
+  /** A client dials its own proxy within the router's loopback interface. */
+  function sourcesOf(dialler: Endpoint, { isShared }: DialledPort): string[] {
+    return isShared || addresses.nodes.includes(dialler) ? addresses.allOf(dialler) : [LOOPBACK];
   }
 
   /** If a connection passes a proxy, its packets are lost between the proxy and the node that has dialled. */

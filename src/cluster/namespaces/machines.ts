@@ -8,12 +8,12 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput, FaultlineError, getOrInsert, type NodeId, orUndefined, serviceOf, toError } from '../../core/index.ts';
 import { BOOT_ID, callBack, type Machines, type MachinesOptions, openPortsAround, readNamespace, readSession } from '../local/index.ts';
-import { Addresses, NODES_MAX } from './addresses.ts';
+import { Addresses, LOOPBACK, NODES_MAX } from './addresses.ts';
 import { bindClients } from './client-addresses.ts';
 import { tcpLinks, unixLinks } from './connections.ts';
 import { Containers } from './containers.ts';
 import { isInNamespaces } from './enter.ts';
-import { createNetwork, LOOPBACK } from './network.ts';
+import { createNetwork } from './network.ts';
 import { type Holder, namespacesOf, runTool, startHolder, toolPath } from './tools.ts';
 import type { Traffic } from './traffic.ts';
 
@@ -22,10 +22,16 @@ interface Boot {
   holdCount: number;
 }
 
+interface Settings {
+  readonly mayLosePower?: boolean;
+  /** Whether a cut also drops the SYN of a connection to a proxy. Otherwise the proxy accepts it, and it stalls. */
+  readonly cutsProxyDials?: boolean;
+}
+
 let isOpen = false;
 
 /** The returned function throws unless this process runs in namespaces of its own. */
-export function namespaceMachines(traffic: Traffic, mayLosePower = true): (options: MachinesOptions) => Machines {
+export function namespaceMachines(traffic: Traffic, settings: Settings = {}): (options: MachinesOptions) => Machines {
   return (options) => {
     if (!isInNamespaces())
       throw new FaultlineError(
@@ -37,16 +43,16 @@ export function namespaceMachines(traffic: Traffic, mayLosePower = true): (optio
       throw new FaultlineError('too-many-nodes', `Expected at most ${NODES_MAX} nodes with own addresses, got ${length}.`);
     if (isOpen)
       throw new FaultlineError('namespaces-in-use', 'Expected one cluster at a time in namespaces, because host names must be unique.');
-    return createMachines(options, traffic, mayLosePower);
+    return createMachines(options, traffic, settings);
   };
 }
 
-function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower: boolean): Machines {
+function createMachines(options: MachinesOptions, traffic: Traffic, { mayLosePower = true, cutsProxyDials = false }: Settings): Machines {
   const { nodes, system, userOf } = options;
   const declaredBy = (node: NodeId) => serviceOf(system, node).nodes.ports;
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
   const addresses = new Addresses(nodes, fixedAddresses(options));
-  const network = createNetwork({ ...options, isRunning: (node) => boots.has(node) }, addresses, traffic, failed);
+  const network = createNetwork({ ...options, cutsProxyDials, isRunning: (node) => boots.has(node) }, addresses, traffic, failed);
   const clients = nodes.some(declaredBy) ? bindClients(addresses, traffic.proxiesClients, options.dialled) : undefined;
   const containers = new Containers(options, addresses, (node) => boots.get(node)?.holder.pid);
   const boots = new Map<NodeId, Boot>();
@@ -59,6 +65,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower
       isOpen = true;
       callBack(network.build(wiring), done);
     },
+    proxyOpened: network.proxyOpened,
     hostOf: (node) => (declaredBy(node) === undefined ? LOOPBACK : addresses.node(node)),
     route(dialler, node, port) {
       if (declaredBy(node) === undefined) return { host: addresses.loopbackOf(node), port };

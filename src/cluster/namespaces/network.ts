@@ -12,13 +12,12 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { addTo, type Listening, type NodeId, type ResolvedSystem, serviceOf, withNetworks } from '../../core/index.ts';
 import type { MachinesOptions, Wiring } from '../local/index.ts';
-import type { Addresses } from './addresses.ts';
-import { cutChains, followCuts } from './cuts.ts';
+import { type Addresses, LOOPBACK } from './addresses.ts';
+import { type Cuts, cutChains, followCuts } from './cuts.ts';
 import { openResolver, RESOLVER } from './resolver.ts';
 import { awaitNft, type Holder, runNft, runTool, startHolder, toolPath } from './tools.ts';
 import type { Traffic } from './traffic.ts';
 
-export const LOOPBACK = '127.0.0.1';
 /** That of the loopback interface: a program that dials 127.0.0.1 sends packets of this size. */
 const MTU = 65_535;
 /** Ports that the kernel chooses. The harness and each node have a range of their own, so that each such port has one owner. */
@@ -59,6 +58,8 @@ export interface Network {
   listens(node: NodeId, ports: Required<Listening>): Promise<void>;
   /** Rejects if a part cannot be built. `close` removes the others. */
   build(wiring: Wiring): Promise<void>;
+  /** Lets the active cuts cover a proxy that has opened after `build`. */
+  proxyOpened(): void;
   close(): Promise<void>;
 }
 
@@ -66,6 +67,7 @@ export interface Network {
 interface Layout extends Wiring, Pick<MachinesOptions, 'nodes' | 'system'> {
   readonly addresses: Addresses;
   readonly traffic: Traffic;
+  readonly cutsProxyDials: boolean;
   /** The name of the router's table. */
   readonly rules: string;
   /** The nodes that declare no ports. */
@@ -77,11 +79,12 @@ interface Layout extends Wiring, Pick<MachinesOptions, 'nodes' | 'system'> {
 }
 
 interface NetworkOptions extends MachinesOptions {
+  readonly cutsProxyDials: boolean;
   isRunning(node: NodeId): boolean;
 }
 
 export function createNetwork(options: NetworkOptions, addresses: Addresses, traffic: Traffic, failed: (error: unknown) => void): Network {
-  const { nodes, system, table, folder, isRunning } = options;
+  const { nodes, system, table, folder, cutsProxyDials, isRunning } = options;
   const onLoopback = nodes.filter((node) => serviceOf(system, node).nodes.ports === undefined);
   const rules = `faultline${addresses.id}`;
   const holders = new Map<NodeId, Holder>();
@@ -93,6 +96,7 @@ export function createNetwork(options: NetworkOptions, addresses: Addresses, tra
   const outdated = new Set<NodeId>();
   let updates = Promise.resolve();
   let wired: Layout | undefined;
+  let cuts: Cuts | undefined;
 
   return {
     pidOf: (node) => holders.get(node)?.pid ?? 0,
@@ -109,19 +113,33 @@ export function createNetwork(options: NetworkOptions, addresses: Addresses, tra
       // The nodes' interfaces get the router's defaults when they are created.
       configure({ ...commonSettings, 'ipv4/ip_forward': 1, 'ipv4/ip_local_port_range': ROUTER_PORTS.join(' ') });
       const resolverPort = nodes.some((node) => hasImage(system, node)) ? await startResolver() : undefined;
-      const layout: Layout = { ...wiring, nodes, system, addresses, traffic, rules, onLoopback, listening, clientPorts, resolverPort };
+      const layout: Layout = {
+        ...wiring,
+        nodes,
+        system,
+        addresses,
+        traffic,
+        cutsProxyDials,
+        rules,
+        onLoopback,
+        listening,
+        clientPorts,
+        resolverPort,
+      };
       wired = layout;
       for (const node of nodes) holders.set(node, startNode(layout, node, failed));
       const started = Promise.all([...holders.values()].map(({ ready }) => ready));
       started.catch(() => {});
       runNft(routerRules(layout));
       undo.push(() => runNft(`delete table ip ${rules}`));
-      undo.push(followCuts(table, layout, failed));
+      cuts = followCuts(table, layout, failed);
+      undo.push(cuts.stop);
       configure(optionalSettings, { isOptional: true });
       nameHosts();
       await started;
       joinNodes();
     },
+    proxyOpened: () => cuts?.update(),
     async close() {
       await updates.catch(() => {});
       for (const step of undo.splice(0).reverse()) {

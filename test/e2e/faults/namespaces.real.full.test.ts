@@ -39,6 +39,17 @@ function writeSuite(cwd: string, lines: string): string {
   return join(cwd, 'suite.yaml');
 }
 
+/** Runs a fixture in private namespaces, and returns the JSON that it prints. */
+async function runInNamespaces(user: Partial<typeof NOBODY>, name: string, variant: string): Promise<unknown> {
+  // The command depends on who runs it.
+  const enter = `import { commandInNamespaces } from ${JSON.stringify(new URL('../../../dist/src/cluster/namespaces/index.js', import.meta.url))};
+    console.log(JSON.stringify(commandInNamespaces(process.argv.slice(1))));`;
+  const options = { ...user, cwd: '/', env: toolEnvironment(), timeout: 500_000 };
+  const scenario = [process.execPath, fixture(name), newFolder(), variant];
+  const { file, args } = JSON.parse((await execa(process.execPath, ['--input-type=module', '-e', enter, ...scenario], options)).stdout);
+  return JSON.parse((await execa(file, args, options)).stdout);
+}
+
 function historyOf(dir: string) {
   const file = join(dir, 'history.jsonl');
   return (existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []).map((line) => JSON.parse(line));
@@ -48,13 +59,7 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
   describe.each(users)('as %s', (_, user) => {
     it.each(['direct', 'proxied'])('gives each node a machine, and cuts all its ports (%s)', async (traffic) => {
       const hostsBefore = readFileSync('/etc/hosts', 'utf8');
-      // The command depends on who runs it.
-      const enter = `import { commandInNamespaces } from ${JSON.stringify(new URL('../../../dist/src/cluster/namespaces/index.js', import.meta.url))};
-        console.log(JSON.stringify(commandInNamespaces(process.argv.slice(1))));`;
-      const options = { ...user, cwd: '/', env: toolEnvironment(), timeout: 500_000 };
-      const scenario = [process.execPath, fixture('scenario.mjs'), newFolder(), traffic];
-      const { file, args } = JSON.parse((await execa(process.execPath, ['--input-type=module', '-e', enter, ...scenario], options)).stdout);
-      const seen = JSON.parse((await execa(file, args, options)).stdout);
+      const seen = await runInNamespaces(user, 'scenario.mjs', traffic);
 
       const uid = user.uid ?? process.getuid?.();
       // Three declared or undeclared TCP ports and UDP, each of which says who has called.
@@ -92,6 +97,26 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
         ...(traffic === 'direct' ? {} : { held: ['silence', 'silence'], undeclaredWhileHeld: 'n1', keptAfterReset: 'broken' }),
       });
       expect(readFileSync('/etc/hosts', 'utf8')).toBe(hostsBefore);
+    });
+
+    it.each(['stream', 'framed'])('gives no answer to a dial across a cut, although the link has a proxy (%s)', async (carrier) => {
+      // Frames pass a one-way cut in the other direction. Only the peer port carries them.
+      const oneWay = [carrier === 'framed' ? 'connected' : 'silence', 'silence'];
+      expect(await runInNamespaces(user, 'dials.mjs', carrier)).toEqual({
+        cut: ['silence', 'silence'],
+        beside: ['connected', 'connected'],
+        countedBy: { cut: true, overlapping: true, elsewhere: false },
+        whileOneCutLasts: ['silence', 'silence'],
+        waitingAtHeal: ['connected', 'connected'],
+        healed: ['connected', 'connected'],
+        cutForward: oneWay,
+        cutBack: oneWay,
+        client: ['silence', 'silence'],
+        otherClient: ['connected', 'connected'],
+        healedClient: ['connected', 'connected'],
+        killedWhileCut: ['silence', 'silence'],
+        killed: ['ECONNREFUSED', 'ECONNREFUSED'],
+      });
     });
   });
 
