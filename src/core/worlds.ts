@@ -6,6 +6,8 @@ export interface World {
   readonly startsNodes: boolean;
   /** Each node has its own network, mount and PID namespaces, and the harness runs in private ones, where it may mount. */
   readonly privateNamespaces: boolean;
+  /** A new connection across a cut gets no answer, so a connect timeout can fire. Otherwise a proxy accepts it, and it stalls. */
+  readonly connectsTimeOut: boolean;
   /** Waiting costs nothing, and the load of the machine delays nothing. */
   readonly virtualTime: boolean;
   /** The times in the traces of different nodes can be compared. */
@@ -22,6 +24,7 @@ const local: World = {
   realProcesses: true,
   startsNodes: true,
   privateNamespaces: false,
+  connectsTimeOut: false,
   virtualTime: false,
   oneClock: false,
   deterministic: false,
@@ -30,17 +33,18 @@ const local: World = {
 
 const worlds: Readonly<Record<WorldName, World>> = {
   local,
-  namespaces: { ...local, privateNamespaces: true },
+  namespaces: { ...local, privateNamespaces: true, connectsTimeOut: true },
   simulated: {
     realProcesses: false,
     startsNodes: true,
     privateNamespaces: false,
+    connectsTimeOut: true,
     virtualTime: true,
     oneClock: true,
     deterministic: true,
     randomNodesMax: 7,
   },
-  attached: { ...local, startsNodes: false },
+  attached: { ...local, startsNodes: false, connectsTimeOut: true },
 };
 
 export const worldNames = Object.keys(worlds) as readonly WorldName[];

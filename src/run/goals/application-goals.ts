@@ -4,11 +4,14 @@ import {
   type FaultReport,
   type Goal,
   type History,
+  hasDefault,
   isClientEvent,
   isJsonObject,
+  linksCutBy,
   type Plan,
   restartsNodes,
   storedDataGoals,
+  worldNamed,
 } from '../../core/index.ts';
 import { formatCount, plural } from '../../report/index.ts';
 import { goal } from './goal.ts';
@@ -32,6 +35,24 @@ export function applicationGoals(plan: Plan, faults: readonly FaultReport[], his
     ...setUpGoals(plan, history),
     ...storedDataGoals(plan.workload),
   ];
+}
+
+/** This goal exists only while it is open: the run had a cut, in a world whose proxies accept new connections during it. */
+export function connectTimeoutGoals(plan: Plan, faults: readonly FaultReport[]): Goal[] {
+  if (plan.system.services === undefined || !hasDefault(plan, 'connect-timeouts') || worldNamed(plan.world).connectsTimeOut) return [];
+  // The record of a ring or a bridge does not name its links.
+  const isCut = (fault: FaultReport): boolean =>
+    fault.kind === 'partition' || (fault.kind === 'drop' && linksCutBy(plan, fault).length > 0);
+  if (!faults.some((fault) => fault.state === 'in-force' && isCut(fault))) return [];
+  const text = {
+    what: 'a new connection across a partition times out',
+    test: 'connect timeouts',
+    lack: `in the world ${plan.world}, a proxy accepts new connections during a partition`,
+    required: false,
+    advice: 'For connect timeouts, use --world namespaces on Linux',
+    hasRemedy: true as const,
+  };
+  return [goal(text, false)];
 }
 
 /** Queries bypass the faults of clients and are made when all is calm, so they say nothing about the load. */

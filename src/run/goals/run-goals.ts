@@ -14,7 +14,7 @@ import {
 } from '../../core/index.ts';
 import { isAddedTask } from '../../nemesis/index.ts';
 import { describeEffectiveFaults, FAULTS_GOAL, formatCount, plural } from '../../report/index.ts';
-import { applicationGoals } from './application-goals.ts';
+import { applicationGoals, connectTimeoutGoals } from './application-goals.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { reachGoals } from './reach.ts';
@@ -45,6 +45,7 @@ export function runGoals(
       ? [...dataGoals(counts), ...operationGoals(plan, counts), ...reachGoals(plan, faults, history)]
       : []),
     ...applicationGoals(plan, faults, history),
+    ...connectTimeoutGoals(plan, faults),
     ...upgradeGoals(faults, counts.lastChangeMs ?? 0),
   ];
 }
