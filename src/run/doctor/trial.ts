@@ -16,6 +16,7 @@ import {
   type Plan,
   type Reply,
   type Request,
+  type ResolvedSystem,
 } from '../../core/index.ts';
 import type { Secrets } from '../../secrets/index.ts';
 import { slowOpenWarning } from '../../system/resolve.ts';
@@ -81,9 +82,9 @@ export class Trial {
     return { args, config };
   }
 
-  /** `mix`: the operations that it draws. */
-  openThread(mix: Readonly<Record<string, number>> = {}): ClientThread {
-    const { plan, system, workload, clientProgram } = this.expansion;
+  /** `mix`: the operations that it draws. `system`: where its client comes from. */
+  openThread(mix: Readonly<Record<string, number>> = {}, system: ResolvedSystem = this.expansion.system): ClientThread {
+    const { plan, workload, clientProgram } = this.expansion;
     const patient: Plan = {
       ...plan,
       workload: { ...plan.workload, mix },
@@ -152,7 +153,7 @@ export class Trial {
   async perform(thread: ClientThread, operation: Operation, node?: NodeId): Promise<Answer | string> {
     let answer: Answer | string = '';
     await this.until(async () => {
-      answer = await this.#performOnce(thread, operation, node);
+      answer = await this.performOnce(thread, operation, node);
       if (this.expansion.clientProgram.failure !== undefined) throw new Stopped('the client program has failed');
       const mayWorkLater = this.#wasUnavailable || this.#warnings.includes(slowOpenWarning);
       const isRepeated = typeof answer === 'string' && mayWorkLater && !operation.readOnly;
@@ -168,7 +169,8 @@ export class Trial {
     this.report({ what: 'the outcome of a write was unknown', works: true, advice: [...new Set(this.#warnings)].join('\n') });
   }
 
-  async #performOnce(thread: ClientThread, operation: Operation, node: NodeId | undefined): Promise<Answer | string> {
+  /** Like `perform`, but all attempts have the same session and sequence. */
+  async performOnce(thread: ClientThread, operation: Operation, node?: NodeId): Promise<Answer | string> {
     this.#wasUnavailable = false;
     this.#warnings.length = 0;
     this.#attempts.clear();

@@ -19,6 +19,7 @@ import { formatDuration } from '../../report/index.ts';
 import { startNodes } from '../phases/start-nodes.ts';
 import { divergedServices } from '../phases/statuses.ts';
 import { Stopped, type Trial } from './trial.ts';
+import { tryAppliesOnce } from './try-applies-once.ts';
 import { describeFailure } from './try-faults.ts';
 import { ACTION_DRAWS_MAX, useActions, useClient, type Written } from './try-operations.ts';
 
@@ -33,7 +34,8 @@ export async function tryWithoutFaults(trial: Trial, cluster: LocalCluster): Pro
   const before = (await awaitAgreement(trial)).found;
   const hasActions = trial.expansion.plan.workload.invariants !== undefined;
   const written = hasActions ? await useActions(trial) : await useClient(trial);
-  const latest = await useOtherNodes(trial, written);
+  const afterRepeat = await tryAppliesOnce(trial, written);
+  const latest = await useOtherNodes(trial, afterRepeat);
   await findPeers(trial, cluster);
   if (!hasActions) await agree(trial, before);
   return latest;
@@ -51,7 +53,8 @@ export async function tryAttached(trial: Trial, { name, pid, reset }: Attachment
   if ((reset ?? system.services[0].nodes.prepare) !== undefined) trial.report({ what, works: true });
   await startClientProgram(trial);
   const before = (await awaitAgreement(trial)).found;
-  await useClient(trial);
+  const written = await useClient(trial);
+  await tryAppliesOnce(trial, written);
   await agree(trial, before);
 }
 

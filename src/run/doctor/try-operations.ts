@@ -8,7 +8,7 @@ import type { Answer, Trial } from './trial.ts';
 const modelsOfValueAfter: readonly unknown[] = ['cas-register', 'kv', 'set'];
 
 /** A store that acknowledges early may apply a write only after its first election. The module is then right. */
-const EFFECT_WAIT_MS: Ms = 3000;
+export const EFFECT_WAIT_MS: Ms = 3000;
 
 export const ACTION_DRAWS_MAX = 1000;
 
@@ -108,7 +108,7 @@ export async function useActions(trial: Trial): Promise<undefined> {
 }
 
 /** The value of a key; undefined if it cannot be read. */
-async function valueOfKey(trial: Trial, key: string | undefined): Promise<Json | undefined> {
+export async function valueOfKey(trial: Trial, key: string | undefined): Promise<Json | undefined> {
   const read = readOf(trial, key);
   if (read === undefined) return undefined;
   const answer = await trial.performWithNewClient(read);
