@@ -128,6 +128,7 @@ export class Facts {
       rule: 'state-machine-safety',
       title: `${nameNodes(known.source.node, source.node)} had different data at index ${index}`,
       message: `${describe(known.source)} and ${describe(source)} hold different states at index ${index}: ${known.value} and ${hash}.`,
+      differing: [...new Set([known.source.node, source.node])],
     });
   }
 

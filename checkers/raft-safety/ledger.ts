@@ -23,7 +23,7 @@ const MAX_BLIND_SPOTS = 20;
 const MAX_HELD_PER_RULE = 100;
 
 /** A violation of one rule. */
-export interface Violation extends Pick<Finding, 'about' | 'harm' | 'node' | 'when'> {
+export interface Violation extends Pick<Finding, 'about' | 'differing' | 'harm' | 'node' | 'when'> {
   readonly rule: RuleName;
   /** What went wrong and on which nodes, as `Finding.title`. */
   readonly title: string;

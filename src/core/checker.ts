@@ -144,6 +144,10 @@ export interface Finding {
   readonly invariant?: string;
   /** The reason of the entry of `known` that accepts it. Only `run` sets this. */
   readonly knownReason?: string;
+  /** The nodes that hold different states, if the finding is about that. */
+  readonly differing?: readonly NodeId[];
+  /** The snapshots and restarts of those nodes, or of nodes that did not converge. They are no proven causes. Only `run` sets this. */
+  readonly beforeDifference?: BeforeDifference;
   /** Indexes into the history. */
   readonly events?: readonly number[];
   /** Trace events that contradict each other. `at` is the event's own time, where the checker gives it. */
@@ -160,6 +164,32 @@ export interface Finding {
   readonly note?: string;
   /** Other data for the report: the order reached, the states, the logs side by side. */
   readonly evidence?: JsonObject;
+}
+
+export interface BeforeDifference {
+  /** The highest index at which all the nodes had reported the same `state`. */
+  readonly agreedIndex?: number;
+  /** Without the nodes for which the record shows nothing. */
+  readonly nodes: readonly NodeBeforeDifference[];
+}
+
+/** What was seen on a node until the end of a finding's time. */
+export interface NodeBeforeDifference {
+  readonly node: NodeId;
+  /** When it last reported the state of `agreedIndex`. */
+  readonly agreedAtMs?: Ms;
+  /** The faults with the purpose `snapshot` that it has answered. */
+  readonly requestedSnapshots?: Tally;
+  readonly installedSnapshots?: Tally;
+  /** The lines of its log that match `snapshotPattern`. */
+  readonly snapshotLines?: Tally;
+  readonly restarts?: Tally;
+}
+
+export interface Tally {
+  /** Only those after `agreedAtMs`, so it is 0 if the last one came earlier. */
+  readonly count: number;
+  readonly lastAtMs: Ms;
 }
 
 export interface FindingScenario {

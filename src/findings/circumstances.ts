@@ -1,4 +1,7 @@
-/** Adds to each finding of a run what its record shows around it: the time, the scenario, the nodes' states, and a cause if one is proven. */
+/**
+ * Adds to each finding of a run what its record shows around it: the time, the scenario, the nodes' states, their snapshots and restarts if
+ * their data differs, and a cause if one is proven.
+ */
 import {
   type CheckerResult,
   defined,
@@ -14,6 +17,7 @@ import {
 import { withFittingAdvice } from './advice.ts';
 import { Causes, type RecordOfFaults } from './causes.ts';
 import { dateFinding, scenariosOf } from './dating.ts';
+import { type DeclaredSnapshots, findBeforeDifference } from './differences.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { missedWriteOf } from './missed-write.ts';
 import { latestLeader, type StatusLog } from './node-states.ts';
@@ -26,6 +30,9 @@ interface RecordOfRun extends RecordOfFaults {
   readonly statuses?: StatusLog | undefined;
   /** The system's word for an epoch. Default: `epoch`. */
   readonly epochName?: string | undefined;
+  readonly snapshots?: DeclaredSnapshots | undefined;
+  /** Those of a run that is checked again. */
+  readonly earlierResults?: Results | undefined;
 }
 
 export function withCircumstances(results: Results, record: RecordOfRun): Results {
@@ -35,8 +42,8 @@ export function withCircumstances(results: Results, record: RecordOfRun): Result
     Object.values(dated).flatMap(({ findings }) => findings),
     record,
   );
-  return mapFindings(dated, (finding) => {
-    const explained = { ...finding, ...defined({ cause: causes.of(finding) }) };
+  return mapFindings(dated, (finding, checker) => {
+    const explained = { ...withBeforeDifference(finding, checker, record), ...defined({ cause: causes.of(finding) }) };
     return withAdviceOnZeros(withFittingAdvice(explained, record.faults), record.plan, record.history, record.faults);
   });
 }
@@ -58,6 +65,15 @@ function withDate(finding: Finding, checker: string, record: RecordOfRun): Findi
   const states = statesOf(finding, when.toMs, checker, record).filter(({ nodes }) => nodes.length > 0);
   const title = checker === 'liveness' ? describeLackOfLeader(finding, when.toMs, record) : undefined;
   return { ...finding, ...defined({ title }), when, ...(scenarios.length > 0 && { scenarios }), ...(states.length > 0 && { states }) };
+}
+
+/** Only the run itself knew which faults and log lines stand for snapshots, so a later check keeps what the run has counted. */
+function withBeforeDifference({ beforeDifference: _, ...finding }: Finding, checker: string, record: RecordOfRun): Finding {
+  const { plan, faults, statuses, snapshots, earlierResults } = record;
+  const earlier = earlierResults?.[checker]?.findings.find(({ message }) => message === finding.message);
+  const replicas = statuses?.replicas;
+  const beforeDifference = earlier?.beforeDifference ?? findBeforeDifference(finding, checker, { plan, faults, replicas, snapshots });
+  return { ...finding, ...defined({ beforeDifference }) };
 }
 
 /** Nodes without a leader take no writes and do not converge, so that is the plainer headline. */

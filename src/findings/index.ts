@@ -5,6 +5,7 @@
 export { adviceFor } from './advice.ts';
 export { describeWhen, nameScenarios, withCircumstances } from './circumstances.ts';
 export { describeClientLoss, nodeToBlame } from './consequences.ts';
+export { type DeclaredSnapshots, describeBeforeDifference } from './differences.ts';
 export { describeFinding, leadAsFinding, nameOfAnomaly, oneOfEachKind, ownAnomalyOf, titleOfFinding } from './headline.ts';
 export { collectFailedNodes, describeFailedNode } from './kinds/crash.ts';
 export { failureKindOf, findingOperations, otherFieldsOf } from './kinds/index.ts';

@@ -15,6 +15,7 @@ import {
   type Sequence,
   stateUnder,
 } from '../core/index.ts';
+import { ReplicaLog } from './replica-log.ts';
 
 /** A report of a node, completed with the values that still hold from its earlier ones. */
 interface Status {
@@ -37,16 +38,20 @@ interface LackOfLeader {
 const LEADERLESS_MS_MIN: Ms = 3000;
 
 export class StatusLog {
+  readonly replicas: ReplicaLog;
   readonly #byNode = new Map<NodeId, GrowingSequence<Status>>();
   readonly #newSequence: () => GrowingSequence<Status>;
 
   /** `newSequence` makes the store for the statuses of one node. */
   constructor(newSequence: <Item>() => GrowingSequence<Item> = () => []) {
     this.#newSequence = newSequence;
+    this.replicas = new ReplicaLog(newSequence);
   }
 
   /** The observations of one node must come in order. */
-  add({ node, atMs, boot, polled, role, leads, epoch, progress }: NodeObservation): void {
+  add(observation: NodeObservation): void {
+    this.replicas.add(observation);
+    const { node, atMs, boot, polled, role, leads, epoch, progress } = observation;
     if (role === undefined && epoch === undefined && progress?.committed === undefined) return;
     const statuses = getOrInsert(this.#byNode, node, this.#newSequence);
     const last = statuses.at(-1);

@@ -139,6 +139,7 @@ function judgeRecord({ reader, plan, earlier, record, names, system, isKept }: R
     goals: earlier?.goals,
     scenarios: earlier?.scenarios,
     earlierFigures: earlier?.figures,
+    earlierResults: earlier?.results,
     statuses: record.statuses,
     reproduce: earlier?.reproduce ?? `npx faultline run ${quote(fromHere(join(reader.dir, 'plan.json')))}`,
     scenarioBase: storedScenarioBase(earlier?.nextSteps),

@@ -30,6 +30,7 @@ import {
   type LinearizabilityEvidence,
   type LogsEvidence,
   type NemesisEvent,
+  type NodeBeforeDifference,
   type NodeObservation,
   type Observation,
   type OperationsEvidence,
@@ -41,6 +42,7 @@ import {
   type ScenarioResult,
   type Span,
   type StuckEvidence,
+  type Tally,
   type TransactionsEvidence,
 } from '../core/index.ts';
 import { type FieldsOf, Named, type Shape } from './shape.ts';
@@ -190,6 +192,16 @@ export function lineShape(line: Json): Shape {
 
 // Findings
 
+const tally: FieldsOf<Tally> = { count: 'own', lastAtMs: 'own' };
+const nodeBeforeDifference: FieldsOf<NodeBeforeDifference> = {
+  node: 'own',
+  agreedAtMs: 'own',
+  requestedSnapshots: tally,
+  installedSnapshots: tally,
+  snapshotLines: tally,
+  restarts: tally,
+};
+
 const operation: FieldsOf<OperationView> = {
   invoke: 'own',
   complete: 'own',
@@ -317,6 +329,8 @@ export const findingShape: Shape = {
   key: 'data',
   invariant: 'data',
   knownReason: 'data',
+  differing: 'data',
+  beforeDifference: { agreedIndex: 'word', nodes: nodeBeforeDifference },
   events: 'own',
   trace: { node: 'data', boot: 'own', seq: 'own', at: 'own' },
   when: span,

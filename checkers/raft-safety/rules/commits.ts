@@ -522,6 +522,7 @@ export function stateMachineSafety(context: RuleContext): Rule {
       message,
       trace: [first.location, pickTraceLocation(event)],
       evidence: sideBySide(logs, index),
+      ...(first.hash === hash && { differing: [...new Set([first.location.node, view.node])] }),
     });
   }
 }

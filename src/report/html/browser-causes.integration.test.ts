@@ -25,6 +25,7 @@ function datedRun(): ReportSource {
     harm: 'lost',
     evidence: { type: 'logs', logs, index: 9 },
     when: at(5700),
+    beforeDifference: { nodes: [{ node: 'n2', restarts: { count: 2, lastAtMs: 5500 } }] },
     scenarios: [scenario],
   };
   const failedNodes = ['n1', 'n3', 'n4'].map((node) => ({ node, what: 'exited', why: 'too short', lastLines: stack }));
@@ -75,6 +76,11 @@ describe.skipIf(!hasBrowser())('the page of a violation', () => {
     expect(await page.locator('.goals .valid, .scenarios .valid').count()).toBe(0);
     expect(await page.locator('header').textContent()).toContain('2,000 operations');
     expect(complaints).toEqual([]);
+  });
+
+  it('tells the restarts of nodes whose data differs', async () => {
+    const { page } = await open();
+    expect(await page.locator('#finding-1').innerText()).toContain('Seen on n2 until then: 2 restarts (the last at 5.50 s).');
   });
 
   it('opens a repeated finding by its address', async () => {

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { type Finding, isKnown, type RunSummary, type RunVerdict } from '../../core/index.ts';
 import {
+  describeBeforeDifference,
   describeClientLoss,
   describeFinding,
   describeLoss,
@@ -96,6 +97,7 @@ function explanationBlocks(finding: Finding, verdict: RunVerdict, options: Termi
   const steps = stepLines(options.stepsOf?.(verdict)[position]) ?? transactionLines(finding);
   return [
     steps === undefined ? block('message', indented([prefix + messageBelowHeadline(finding)])) : block('steps', indented(steps)),
+    block('message', indented(describeBeforeDifference(finding))),
     block('message', indented([readable(finding.note ?? '')])),
   ];
 }

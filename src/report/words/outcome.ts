@@ -18,6 +18,7 @@ import {
   whyUndecided,
 } from '../../core/index.ts';
 import {
+  describeBeforeDifference,
   describeFinding,
   describeLoss,
   describeViolation,
@@ -128,7 +129,8 @@ function explainViolation({ results, reason }: RunVerdict): OutcomeText {
   const { first } = outline;
   // The message has whole sentences and is not capitalized: its first word may be the name of a node.
   const message = withFullStop(brief(describeLoss(first.finding) + first.finding.message, LEDE_CHARS_MAX));
-  return { headline: describeViolation(outline), lede: [message, ...moreFindings(findingsInOrder(results).length)].join(' ') };
+  const sentences = [message, ...describeBeforeDifference(first.finding), ...moreFindings(findingsInOrder(results).length)];
+  return { headline: describeViolation(outline), lede: sentences.join(' ') };
 }
 
 /** `2 more findings.`, without words such as "below", because each output places the sentence elsewhere. */

@@ -114,3 +114,15 @@ describe('a declared pattern', () => {
     expect(checked('ok\nchecksum mismatch', { patterns, ...run })).toEqual({ findings: [], remarks: [expect.stringContaining(excuse)] });
   });
 });
+
+it('notes when each node logged a line about a snapshot, which is no finding', () => {
+  const check = new LogCheck(
+    () => [],
+    () => /restored/g,
+  );
+  check.logLine('n1', 'started', 100);
+  check.logLine('n2', 'restored 7 keys', 200);
+  check.logLine('n2', 'restored 9 keys', 300);
+  expect([...check.snapshotLinesAtMs]).toEqual([['n2', [200, 300]]]);
+  expect(check.conclude({ faults: [], history: [], failed: [], dir: undefined })).toEqual({ findings: [], remarks: [] });
+});

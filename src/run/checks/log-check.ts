@@ -56,12 +56,19 @@ interface LoggedRun {
 }
 
 export class LogCheck {
+  /** When each node logged a line that matches its `snapshotPattern`. */
+  readonly snapshotLinesAtMs: Map<NodeId, Ms[]> = new Map();
+  readonly #snapshotPatternOf: (node: NodeId) => RegExp | undefined;
   readonly #patternsOf: (node: NodeId) => readonly RegExp[];
   readonly #scanners = new Map<NodeId, ErrorScanner>();
   readonly #matched = new Map<string, Message>();
   readonly #others = new Map<string, Message>();
 
-  constructor(patternsOf: (node: NodeId) => readonly RegExp[] | undefined) {
+  constructor(
+    patternsOf: (node: NodeId) => readonly RegExp[] | undefined,
+    snapshotPatternOf: (node: NodeId) => RegExp | undefined = () => undefined,
+  ) {
+    this.#snapshotPatternOf = snapshotPatternOf;
     // With the flags g and y, a pattern would continue where it matched last.
     const withoutState = ({ source, flags }: RegExp): RegExp => new RegExp(source, flags.replace(/[gy]/g, ''));
     const known = new Map<NodeId, readonly RegExp[]>();
@@ -114,6 +121,7 @@ export class LogCheck {
 
   #scan(node: NodeId, whole: string, number: number | undefined, timeOf: (line: number) => Ms | undefined): void {
     const text = withoutColors(whole.slice(0, SEARCHED_CHARS_MAX)).trimEnd();
+    if (this.#isSnapshotLine(node, whole)) this.#noteSnapshotLine(node, timeOf(number ?? 0));
     const pattern = this.#patternsOf(node).find((each) => each.test(text));
     const error = getOrInsert(this.#scanners, node, () => new ErrorScanner()).next(pattern === undefined ? text : '');
     const found = pattern === undefined ? error : { text, isFatal: true, linesBack: 0 };
@@ -127,6 +135,15 @@ export class LogCheck {
       const line = number === undefined ? undefined : number - found.linesBack;
       messages.set(key, { node, text: found.text.trim(), atMs: timeOf(line ?? 0), line, pattern, isFatal: found.isFatal, count: 1 });
     }
+  }
+
+  #isSnapshotLine(node: NodeId, line: string): boolean {
+    const pattern = this.#snapshotPatternOf(node);
+    return pattern !== undefined && line.slice(0, SEARCHED_CHARS_MAX).search(pattern) >= 0;
+  }
+
+  #noteSnapshotLine(node: NodeId, atMs: Ms | undefined): void {
+    if (atMs !== undefined) getOrInsert(this.snapshotLinesAtMs, node, () => []).push(atMs);
   }
 }
 

@@ -10,6 +10,7 @@ import {
   type GrowingSequence,
   type HistoryEvent,
   type Ms,
+  type NodeId,
   type NodeObservation,
   type Plan,
   type ResolvedSystem,
@@ -23,7 +24,7 @@ import {
   toError,
   type Workload,
 } from '../../core/index.ts';
-import { knownReasonOf, StatusLog, withWitnessedResets } from '../../findings/index.ts';
+import { type DeclaredSnapshots, knownReasonOf, StatusLog, withWitnessedResets } from '../../findings/index.ts';
 import type { DecisionLog } from '../../nemesis/index.ts';
 import { noteShape, observationShape, type Secrets, type Shape, verdictShape } from '../../secrets/index.ts';
 import { openRun, type RunReader, type RunWriter, SpilledSequence } from '../../store/index.ts';
@@ -137,7 +138,11 @@ export class RunRecord {
     this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found, recorded: this.history });
     const sometimes = options.system?.services.flatMap(({ observation }) => observation.sometimes ?? []) ?? [];
     this.assertions = new AssertionCheck(sometimes, (finding) => found('assertions', finding));
-    this.logs = new LogCheck((node) => options.system && serviceOf(options.system, node).observation.logPatterns);
+    const observationOf = (node: NodeId) => options.system && serviceOf(options.system, node).observation;
+    this.logs = new LogCheck(
+      (node) => observationOf(node)?.logPatterns,
+      (node) => observationOf(node)?.snapshotPattern,
+    );
     if (options.system === undefined || !traced) return;
     this.#traceCheck = new TraceCheck({ plan, system: options.system, found: (finding) => found('trace', finding) });
   }
@@ -276,6 +281,7 @@ export class RunRecord {
         scenarios: this.#scenarios,
         service: outcome.service,
         statuses: this.statuses,
+        snapshots: this.#declaredSnapshots(),
         isDurabilityAssumed: system !== undefined && isDurabilityAssumed(system, plan),
         ...defined({ dir: writer?.dir, broken, interrupted, loadEnd, sometimes: this.assertions.sometimes() }),
         isReadOnly: readOnlyOperations(plan, this.#options.workload),
@@ -299,6 +305,12 @@ export class RunRecord {
       this.write(() => writer.verdict(unreported));
       return unreported;
     }
+  }
+
+  #declaredSnapshots(): DeclaredSnapshots {
+    const faults = Object.entries(this.#options.system?.catalog.faults ?? {});
+    const faultKinds = faults.filter(([, { purpose }]) => purpose === 'snapshot').map(([kind]) => kind);
+    return { faultKinds, linesAtMs: this.logs.snapshotLinesAtMs };
   }
 
   /** The verdict says so before the files go, so that no reader takes them for missing. */

@@ -33,6 +33,7 @@ import {
   adviceFor,
   anomalyKindOf,
   collectFailedNodes,
+  type DeclaredSnapshots,
   describeClientLoss,
   distinctFindings,
   findingsInOrder,
@@ -68,9 +69,11 @@ interface VerdictInput {
   readonly service?: ServiceRecord | undefined;
   /** Those of a run that is checked again. */
   readonly earlierFigures?: RunFigures | undefined;
+  readonly earlierResults?: RunVerdict['results'] | undefined;
   readonly goals?: RunSummary['goals'] | undefined;
   readonly scenarios?: RunSummary['scenarios'] | undefined;
   readonly statuses?: StatusLog;
+  readonly snapshots?: DeclaredSnapshots;
   readonly isDurabilityAssumed?: boolean;
   readonly reproduce: string;
   /** See `nextStepsOf`. */

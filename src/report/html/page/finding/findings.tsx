@@ -2,6 +2,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { type Finding, isKnown, type TransactionView } from '../../../../core/index.ts';
 import {
   collectFailedNodes,
+  describeBeforeDifference,
   describeWhen,
   nameScenarios,
   otherFieldsOf,
@@ -108,6 +109,7 @@ function FindingPanel({ run, index, isOpen, repeatCount = 0, show, children }: F
   const atMs = timeOfFinding(run, finding);
   const story = storyOf(run, finding);
   const transactions = transactionsOf(finding);
+  const beforeDifference = describeBeforeDifference(finding);
   // The top of the page has the scenarios of the first finding.
   const scenarios = kindOfFinding(run, index)?.part === 'first' && index === 0 ? undefined : nameScenarios(finding);
   const remarks = [checker, isKnown(finding) ? 'known' : [], repeatCount === 0 ? [] : `${repeatCount + 1} times`].flat();
@@ -142,6 +144,7 @@ function FindingPanel({ run, index, isOpen, repeatCount = 0, show, children }: F
           {transactions === undefined ? <p class="message">{readable(withoutHeadline(finding.message, title), { lines: true })}</p> : null}
         </>
       ) : null}
+      {beforeDifference.length === 0 ? null : <p class="message">{beforeDifference.join('\n')}</p>}
       <Calls run={run} finding={finding} />
       {transactions === undefined ? (
         <Evidence run={run} found={found} story={story} show={() => show(index)} />

@@ -1,0 +1,37 @@
+/** A finding about different states tells the snapshots and restarts of its nodes, in each output. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import type { Finding, RunVerdict } from '../../../src/core/index.ts';
+import { describeBeforeDifference } from '../../../src/findings/index.ts';
+import { recheckRun } from '../../../src/run/index.ts';
+import { makeFolder, runBuilt } from '../support/test-cli.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+
+const args = ['run', '--world', 'simulated', '--bug', 'snapshot-without-sessions', '--scenario', 'snapshot-catch-up', '--seed', '1'];
+
+function findingIn({ results }: RunVerdict): Finding {
+  return results['raft-safety']?.findings.find(({ differing }) => differing !== undefined) as Finding;
+}
+
+it('names the snapshot that was requested of one node and installed on the other', async () => {
+  const json = await runBuilt(folder.path, ...args, '--reporter', 'json');
+  expect(json.code, json.stderr).toBe(1);
+  const [run] = JSON.parse(json.stdout).runs;
+  const { dir } = run;
+  const finding = findingIn(JSON.parse(readFileSync(join(dir, 'verdict.json'), 'utf8')));
+  const nodes = finding.beforeDifference?.nodes ?? [];
+  expect(nodes.map(({ node }) => node).sort()).toEqual([...(finding.differing ?? [])].sort());
+  expect(nodes.filter(({ requestedSnapshots }) => requestedSnapshots !== undefined)).toHaveLength(1);
+  expect(nodes.filter(({ installedSnapshots }) => installedSnapshots !== undefined)).toHaveLength(1);
+  expect(finding.cause).toBeUndefined();
+  expect(findingIn(recheckRun(dir)).beforeDifference).toEqual(finding.beforeDifference);
+
+  const { stdout } = await runBuilt(folder.path, ...args);
+  for (const sentence of describeBeforeDifference(finding)) {
+    expect(run.explanation).toContain(sentence);
+    expect(stdout).toContain(sentence);
+  }
+});
