@@ -3,8 +3,9 @@ import { code, page, table } from './markdown.ts';
 
 export function scenariosPage(): string {
   const sections = scenarioGroups.flatMap(({ title, introduction, scenarios }) => {
-    const rows = scenarios.map(({ name, description }) => [code(name), description]);
-    return [`## ${title}`, introduction, table(['scenario', 'what it does'], rows)];
+    const hasSituations = scenarios.some(({ situation }) => situation !== undefined);
+    const rows = scenarios.map(({ name, description, situation = '' }) => [code(name), description, ...(hasSituations ? [situation] : [])]);
+    return [`## ${title}`, introduction, table(['scenario', 'what it does', ...(hasSituations ? ['its situation'] : [])], rows)];
   });
   return page(
     'Scenarios',

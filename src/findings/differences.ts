@@ -91,8 +91,10 @@ function once(atMs: Ms): Occurrence {
 
 /** Only those that the node has answered. */
 function snapshotRequests(node: NodeId, faults: readonly FaultReport[], kinds: readonly string[]): Occurrence[] {
-  const answered = faults.filter(({ kind, effect }) => kinds.includes(kind) && effectOn(node, effect, 'answers') !== undefined);
-  return answered.flatMap(({ beganAtMs }) => beganAtMs ?? []).map(once);
+  const ofSnapshots = faults.filter(({ kind }) => kinds.includes(kind));
+  const single = ofSnapshots.flatMap(({ effect, beganAtMs }) => (effectOn(node, effect, 'answers') === undefined ? [] : (beganAtMs ?? [])));
+  const repeated = ofSnapshots.flatMap(({ effect }) => effectOn(node, effect, 'doneAtMs') ?? []).map(Number);
+  return [...single, ...repeated].map(once);
 }
 
 function restartsByFaults(node: NodeId, faults: readonly FaultReport[]): Occurrence[] {

@@ -1,5 +1,5 @@
 /** The scenarios and schedules, for `faultline list` and the manual. */
-import type { ScenarioGroup } from '../core/index.ts';
+import { defined, type ScenarioGroup } from '../core/index.ts';
 import { registry } from '../scenarios/index.ts';
 import { loadDuringFaults } from './profiles/load-during-faults.ts';
 import { pacedFaults } from './profiles/paced-faults.ts';
@@ -12,20 +12,20 @@ interface Section {
   readonly introduction: string;
   /** Precedes each description in a list without sections. */
   readonly label?: string;
-  readonly scenarios: readonly { readonly name: string; readonly description: string }[];
+  readonly scenarios: readonly { readonly name: string; readonly description: string; readonly situation?: string }[];
 }
 
 export const scenarioGroups: readonly Section[] = [
   {
     title: 'Failovers',
     introduction:
-      'These are [the default of a cluster](../guides/suites.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order. A pass lists those that were not triggered under `not tested`.',
+      'These are [the default of a cluster](../guides/suites.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order. A pass lists under `not tested` those that were not triggered, and those whose [situation](../guides/suites.md#situations) was not seen.',
     scenarios: scenariosInGroup('failover'),
   },
   {
     title: 'For databases',
     introduction:
-      'These are for a system without services, and most need [a few lines in its module](../guides/snapshots-and-members.md). A default run adds `member-returns`, `snapshot-catch-up` and `full-speed` to its time limit, and `unsynced-ack` if it has no failovers. `--scenario all` and `--budget` have all of them. A suite that names its `faults` beside `scenarios: true` has none.',
+      'These are for a system without services, and most need [a few lines in its module](../guides/snapshots-and-members.md). A default run adds `member-returns`, `snapshot-catch-up` and `full-speed` to its time limit, and `unsynced-ack` if it has no failovers. From edition 2 on, it also adds `busy-snapshots`, `candidate-restarts` and `outdated-snapshot`. `--scenario all` and `--budget` have all of them. A suite that names its `faults` beside `scenarios: true` has none.',
     scenarios: scenariosInGroup('database'),
   },
   {
@@ -49,5 +49,7 @@ export const scenarioGroups: readonly Section[] = [
 ];
 
 function scenariosInGroup(wanted: ScenarioGroup): Section['scenarios'] {
-  return registry.flatMap(({ scenario: { name, description = '' }, group }) => (group === wanted ? { name, description } : []));
+  return registry.flatMap(({ scenario: { name, description = '', situation }, group }) =>
+    group === wanted ? { name, description, ...defined({ situation }) } : [],
+  );
 }

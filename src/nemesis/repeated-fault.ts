@@ -2,7 +2,7 @@
  * A step with `everyMs`: a request of the system, like one for a snapshot, that is sent again and again until the step ends. Each node has
  * its own rhythm. A request that fails proves nothing, because other faults are active meanwhile.
  */
-import { drawUnit, type FaultRequest, getOrInsert, type Ms, type NodeId, type ServiceFault, type Timer } from '../core/index.ts';
+import { addTo, drawUnit, type FaultRequest, getOrInsert, type Ms, type NodeId, type ServiceFault, type Timer } from '../core/index.ts';
 import type { ActiveFault } from './active-fault.ts';
 import { isControl } from './cluster-fault.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
@@ -58,7 +58,8 @@ export function createRepeatedFault(
 ): ActiveFault {
   const { clock, cluster, requestCosts, seed } = context;
   const choosers = target === 'leader' ? [() => context.leader()] : nodes.map((node) => () => node);
-  const doneCounts: Record<NodeId, number> = {};
+  /** When each request was sent that the node has carried out. */
+  const doneAtMs = new Map<NodeId, Ms[]>();
   const timers = new Set<Timer>();
   let drawCount = 0;
   let openCount = 0;
@@ -83,7 +84,7 @@ export function createRepeatedFault(
     request.begin(() => {
       openCount -= 1;
       const isDone = request.proof().state === 'in-force';
-      if (isDone) doneCounts[node] = (doneCounts[node] ?? 0) + 1;
+      if (isDone) addTo(doneAtMs, node, Math.round(fromMs));
       if (isDone) requestCosts.note(kind, fromMs, clock.now());
       if (ended === undefined) sendLater(chooseNode, Math.max(requestCosts.gapMs(kind), clock.now() - fromMs));
       else if (openCount === 0) ended();
@@ -100,6 +101,9 @@ export function createRepeatedFault(
       for (const timer of timers) clock.cancel(timer);
       if (openCount === 0) done();
     },
-    proof: () => ({ state: Object.keys(doneCounts).length > 0 ? 'in-force' : 'idle', effect: { doneCounts: { ...doneCounts } } }),
+    proof() {
+      const byNode = Object.fromEntries([...doneAtMs].map(([node, timesMs]) => [node, [...timesMs]]));
+      return { state: doneAtMs.size > 0 ? 'in-force' : 'idle', effect: { doneAtMs: byNode } };
+    },
   };
 }

@@ -63,7 +63,7 @@ export class Situation {
     const deleteCount = this.counter('deletes', others, 'ok');
     if (clients !== undefined) yield* clients.deleteKeys();
     yield* this.await(() => {
-      if (writeCount() < MISSED_WRITES) return `${node} missed only ${writeCount()} of the ${MISSED_WRITES} writes that it should`;
+      if (writeCount() < MISSED_WRITES) return `${node} missed fewer than ${MISSED_WRITES} writes`;
       return clients?.hasDeletes === true && deleteCount() === 0 ? `${node} missed no delete` : undefined;
     }, options);
   }
@@ -92,17 +92,17 @@ export class Situation {
 
   /** These nodes acknowledge so many writes that are sent from now on. */
   acknowledged(nodes: Nodes, wanted: number): Evidence {
-    return atLeast(wanted, this.counter('writes', nodes, 'ok'), `${nodes.join(', ')} acknowledged`, 'write');
+    return atLeast(wanted, this.counter('writes', nodes, 'ok'), 'write', `acknowledged by ${nodes.join(', ')}`);
   }
 
   /** The node takes so many writes from now on, and gives no clear answer. */
   unanswered(node: NodeId, wanted = 1): Evidence {
-    return atLeast(wanted, this.counter('writes', [node], 'unanswered'), `${node} kept open`, 'write');
+    return atLeast(wanted, this.counter('writes', [node], 'unanswered'), 'write', `left open by ${node}`);
   }
 
   /** Clients send a read to one of these nodes from now on. */
   askedToRead(nodes: Nodes): Evidence {
-    return atLeast(1, this.counter('reads', nodes), `${nodes.join(', ')} got`, 'read');
+    return atLeast(1, this.counter('reads', nodes), 'read', `sent to ${nodes.join(', ')}`);
   }
 
   /** How many messages or syncs these faults have met so far. */
@@ -129,10 +129,10 @@ export function allOf(...parts: readonly Evidence[]): Evidence {
   return () => parts.map((part) => part()).find((lack) => lack !== undefined);
 }
 
-function atLeast(wanted: number, count: () => number, who: string, noun: string): Evidence {
+function atLeast(wanted: number, count: () => number, noun: string, fate: string): Evidence {
   return () => {
     const seen = count();
     if (seen >= wanted) return undefined;
-    return seen === 0 ? `${who} no ${noun} in time` : `${who} only ${seen} of ${wanted} ${noun}s in time`;
+    return seen === 0 ? `no ${noun} was ${fate} in time` : `only ${seen} of ${wanted} ${noun}s were ${fate} in time`;
   };
 }

@@ -64,7 +64,7 @@ function optionalJsonField(value: Json, name: string): Json | undefined {
 
 // Faults
 
-const effect = new Named(counted, { answer: 'data', broken: 'word', loss: 'word', damaged: 'word', boots: 'word' });
+const effect = new Named(counted, { answer: 'data', broken: 'word', loss: 'word', damaged: 'word', boots: 'word', doneAtMs: 'word' });
 
 const fault: FieldsOf<FaultReport> = {
   id: 'own',

@@ -65,7 +65,7 @@ function describeLoss(node: string, { lostBytes, torn }: JsonObject): string {
 }
 
 /** A fault that the system defines has only its actions and answers. */
-function ofOwnFault({ actions, answer = null, answers, doneCounts, isProven, isUnproven }: JsonObject): string[] {
+function ofOwnFault({ actions, answer = null, answers, doneAtMs, isProven, isUnproven }: JsonObject): string[] {
   return [
     ...(isProven === true ? ['its proof showed the effect'] : []),
     ...(isUnproven === true ? ['ran, effect not checked'] : []),
@@ -74,7 +74,7 @@ function ofOwnFault({ actions, answer = null, answers, doneCounts, isProven, isU
     ...entriesOrEmpty(answers).map(
       ([node, value]) => `done for ${node}${value === null ? '' : `, with the answer ${readableJson(value)}`}`,
     ),
-    ...entriesOrEmpty(doneCounts).map(([node, count]) => `done ${plural(Number(count), 'time')} for ${node}`),
+    ...entriesOrEmpty(doneAtMs).map(([node, timesMs]) => `done ${plural([timesMs].flat().length, 'time')} for ${node}`),
   ];
 }
 

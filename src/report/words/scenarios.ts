@@ -27,11 +27,18 @@ export function whySkipped({ scenarios: [first] = [] }: Pick<RunSummary, 'scenar
   return detail.includes(advice) ? detail : `${detail}. ${advice}`;
 }
 
-/** What follows the name of a single scenario in a list. Empty for a pass without known findings. */
+export function describeUnseen({ lack = '' }: NonNullable<ScenarioResult['situation']>): string {
+  return `its situation was not seen: ${lack}`;
+}
+
+/** What follows the name of a single scenario in a list. Empty for a pass that has seen its situation, and has no known findings. */
 export function describeScenarioRun(run: RunSummary): string {
   if (isSkipped(run)) return whySkipped(run);
   if (run.expected === true) return 'the expected bug was found';
-  return run.outcome === 'pass' && run.findings === undefined ? '' : (run.headline ?? run.outcome);
+  if (run.outcome !== 'pass' || run.findings !== undefined) return run.headline ?? run.outcome;
+  const situations = (run.scenarios ?? []).flatMap(({ situation }) => situation ?? []);
+  const [first] = situations;
+  return first === undefined || situations.some(({ isSeen }) => isSeen) ? '' : describeUnseen(first);
 }
 
 /** A sentence for each scenario after which the system did not serve again. */

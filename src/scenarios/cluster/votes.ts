@@ -5,7 +5,7 @@ import { Situation, unless } from '../situation.ts';
 export const splitVote: FullScenario<ServiceView> = {
   name: 'split-vote',
   description:
-    'The links between the followers of a partitioned leader are held for about a failover, so that they compete as candidates, and are slow afterwards. Shows nodes that vote twice or miscount votes.',
+    'The links between the followers of a partitioned leader are held until they compete as candidates, and are slow afterwards. Shows nodes that vote twice or miscount votes.',
   situation: 'two followers have sent messages to the others, and none has arrived',
   uses: ['partition', 'hold', 'delay'],
   needs: ['failover'],

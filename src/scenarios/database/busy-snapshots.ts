@@ -47,6 +47,5 @@ export const busySnapshots: FullScenario<ServiceView> = {
 
 /** The snapshots that the runner has had taken so far. */
 function snapshotCount(view: FullScenarioView): number {
-  const counts = view.faults().flatMap(({ report }) => Object.values<number>(Object(report.effect).doneCounts ?? {}));
-  return counts.reduce((sum, count) => sum + count, 0);
+  return view.faults().flatMap(({ report }) => Object.values(Object(report.effect).doneAtMs ?? {}).flat()).length;
 }

@@ -1,7 +1,7 @@
 import type { RefObject, VNode } from 'preact';
 import type { ScenarioFigures, ScenarioResult, Span } from '../../../../core/index.ts';
 import type { Run } from '../../../story/run.ts';
-import { formatMs, formatSeconds, groupBy, nameScenarioState, plural, readable } from '../../../words/index.ts';
+import { describeUnseen, formatMs, formatSeconds, groupBy, nameScenarioState, plural, readable } from '../../../words/index.ts';
 import type { View } from '../timeline/layout.ts';
 import { toneOf } from './fault-summary.tsx';
 import { showSpan } from './faults.tsx';
@@ -108,7 +108,7 @@ function Results({ results, hasFinding, jump }: ResultsProps): VNode {
 }
 
 function Result({ result, hasFinding, jump }: Omit<ResultsProps, 'results'> & { readonly result: ScenarioResult }): VNode {
-  const { place, detail, advice, spans, didNotRecover } = result;
+  const { place, detail, advice, spans, didNotRecover, situation } = result;
   // The system fails in the last repetition.
   const shown = spans.slice(-TIMES_SHOWN_MAX);
   return (
@@ -119,6 +119,11 @@ function Result({ result, hasFinding, jump }: Omit<ResultsProps, 'results'> & { 
         {hasFinding(result) ? 'it ran at the time of finding 1; ' : ''}
         {didNotRecover === true ? 'the system did not recover; ' : ''}
         <Prose text={detail} />
+        {situation?.isSeen === false ? (
+          <div class="reason">
+            <Prose text={describeUnseen(situation)} />
+          </div>
+        ) : null}
         {advice === undefined || detail.includes(advice) ? null : (
           <div class="reason">
             <Prose text={advice} />

@@ -1,0 +1,148 @@
+/** Whole simulated runs of the reference Raft, in which the situation of a scenario does or cannot arise. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { registry } from '../../../src/scenarios/index.ts';
+import { GoalSystems } from './test-systems.ts';
+
+const systems = new GoalSystems();
+afterAll(() => systems.remove());
+
+async function runAlone(name: string, ...options: string[]) {
+  const run = await systems.run('--world', 'simulated', '--scenario', name, '--seed', '1', ...options);
+  return { ...run, result: run.verdict.scenarios?.find(({ scenario }) => scenario === name) };
+}
+
+function expectUnseen({ code, stdout, result }: Awaited<ReturnType<typeof runAlone>>, name: string, lack: RegExp): void {
+  expect(result).toMatchObject({ state: 'tested', situation: { isSeen: false, lack: expect.stringMatching(lack) } });
+  expect(stdout).toMatch(new RegExp(`not tested +the situation of ${name}`));
+  expect(code).toBe(0);
+}
+
+function readLines(file: string) {
+  const lines = readFileSync(join(systems.folder, 'results/latest', file), 'utf8').split('\n');
+  return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
+}
+
+const withSituation = registry.flatMap(({ scenario }) => (scenario.situation === undefined ? [] : scenario.name));
+
+it.each(withSituation)('sees the situation of %s under the default load', async (name) => {
+  const { code, result, stdout } = await runAlone(name);
+  expect(result).toMatchObject({ state: 'tested', situation: { isSeen: true } });
+  expect(stdout).not.toContain('the situation of');
+  expect(code).toBe(0);
+});
+
+describe('a pass names the situation that cannot arise', () => {
+  it.each([
+    ['deposed-leader', /acknowledged/],
+    ['fresh-commit', /no write was acknowledged/],
+    ['lagging-candidate', /of 10 writes/],
+    ['stale-leader-returns', /no more writes open/],
+    ['restart-after-failovers', /without an answer/],
+    ['unanswered-leader', /no write was left open/],
+    ['late-append', /acknowledged/],
+    ['figure-eight', /no write was left open/],
+    ['third-leader', /of 40 writes/],
+    ['slow-catch-up', /of 40 writes/],
+    ['member-returns', /fewer than 30 writes/],
+    ['change-in-partition', /never reported|no write/],
+    ['snapshot-catch-up', /fewer than 30 writes/],
+    ['busy-snapshots', /of 30 writes/],
+    ['snapshot-restart', /fewer than 30 writes/],
+    ['lagging-voter', /of 10 writes/],
+    ['interrupted-transfer', /fewer than 30 writes/],
+    ['outdated-snapshot', /fewer than 30 writes/],
+  ])('in %s with one slow client', async (name, lack) => {
+    expectUnseen(await runAlone(name, '--concurrency', '1', '--rate', '1', '--time-limit', '1s'), name, lack);
+  });
+
+  it('in full-speed with one client', async () => {
+    expectUnseen(await runAlone('full-speed', '--concurrency', '1'), 'full-speed', /single client/);
+  });
+
+  it('in mixed-faults with one fault', async () => {
+    const suite = { edition: 2, system: 'raft', nemesis: { scenarios: ['mixed-faults'], faults: ['partition-leader'] } };
+    writeFileSync(join(systems.folder, 'one-fault.yaml'), JSON.stringify(suite));
+    expectUnseen(await runAlone('mixed-faults', 'one-fault.yaml'), 'mixed-faults', /had ended/);
+  });
+});
+
+describe('an absence', () => {
+  it('spans deletes, whose keys are not written again', async () => {
+    const { verdict } = await runAlone('snapshot-catch-up', '--time-limit', '1s');
+    const cut = verdict.faults.filter(({ kind }) => kind === 'partition')[1];
+    const history = readLines('history.jsonl').filter(({ type }) => type === 'ok');
+    const isDuringCut = ({ time }: { time: number }) => time / 1e6 > (cut?.beganAtMs ?? 0) && time / 1e6 < (cut?.endedAtMs ?? 0);
+    const lastWrites = new Map(history.filter(({ f }) => f !== 'get').map((event) => [event.key, event]));
+    expect([...lastWrites.values()].filter((event) => event.f === 'delete' && isDuringCut(event)).length).toBeGreaterThanOrEqual(3);
+  });
+});
+
+describe('a call that is repeated across a snapshot and a restart', () => {
+  it('has its first reply before the power cut, and ends after it', async () => {
+    const { verdict } = await runAlone('busy-snapshots', '--time-limit', '1s');
+    const restart = verdict.faults.find(({ kind }) => kind === 'power-cut');
+    const withheld = readLines('notes.jsonl').find(({ error }) => error === 'reply-withheld');
+    const end = readLines('history.jsonl').find(({ process, index }) => process === withheld.process && index > withheld.invocation);
+    expect(withheld.atMs).toBeLessThan(restart?.beganAtMs ?? 0);
+    expect(end).toMatchObject({ type: 'ok', f: 'append' });
+    expect(end.time / 1e6).toBeGreaterThan(restart?.endedAtMs ?? Number.POSITIVE_INFINITY);
+  });
+
+  it('shows a snapshot without sessions to the clients', async () => {
+    const options = ['--bug', 'snapshot-without-sessions', '--checkers', 'linearizability', '--time-limit', '1s'];
+    const { code, verdict } = await runAlone('busy-snapshots', ...options);
+    expect(verdict.results['linearizability']?.verdict).toBe('invalid');
+    expect(code).toBe(1);
+  });
+});
+
+describe('snapshots throughout', () => {
+  const repeatedIn = ({ plan }: Awaited<ReturnType<typeof runAlone>>) => plan.faults.filter(({ everyMs }) => everyMs !== undefined);
+
+  it('come in every other attempt, on every node', async () => {
+    const run = await runAlone('deposed-leader');
+    expect(repeatedIn(run)).toHaveLength(Math.ceil((run.result?.spans.length ?? 0) / 2));
+    const { effect } = run.verdict.faults.find(({ id }) => id === repeatedIn(run)[0]?.id) ?? {};
+    expect(Object.keys(Object(effect).doneAtMs).sort()).toEqual(run.plan.system.nodes);
+  });
+
+  it('leave the logs alone in the first attempt of a scenario that repairs them', async () => {
+    expect(repeatedIn(await runAlone('third-leader', '--time-limit', '1s'))).toEqual([]);
+  });
+
+  it('are not part of edition 1', async () => {
+    expect(repeatedIn(await runAlone('deposed-leader', '--edition', '1'))).toEqual([]);
+  });
+
+  it('are repeated exactly by the stored plan', async () => {
+    const { verdict, plan } = await runAlone('deposed-leader');
+    writeFileSync(join(systems.folder, 'stored.json'), JSON.stringify(plan));
+    expect((await systems.run('stored.json')).verdict.digest).toBe(verdict.digest);
+  });
+});
+
+describe('a connected majority that elects nobody', () => {
+  const options = ['--bug', 'longer-log-never-votes', '--checkers', 'linearizability'];
+
+  it('is a violation in its scenario, although the healed cluster recovers', async () => {
+    const { code, verdict, result } = await runAlone('stale-leader-returns', '--nodes', '3', ...options);
+    expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'core-stuck', scenarios: [{ name: 'stale-leader-returns' }] }]);
+    expect(result).toMatchObject({ didNotRecover: true });
+    expect(code).toBe(1);
+  });
+
+  it('is not judged in edition 1', async () => {
+    const { verdict } = await runAlone('stale-leader-returns', '--nodes', '3', '--edition', '1', ...options);
+    expect(verdict.results['liveness']?.findings).toEqual([]);
+  });
+
+  it('does not end the faults if the finding is known', async () => {
+    const known = '{ checker: liveness, rule: core-stuck, reason: planted }';
+    const { verdict, result } = await runAlone('stale-leader-returns', '--nodes', '3', '--time-limit', '40s', '--known', known, ...options);
+    expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'core-stuck', knownReason: 'planted' }]);
+    expect(result?.spans.length).toBeGreaterThan(1);
+    expect(verdict.outcome).not.toBe('violation');
+  });
+});
