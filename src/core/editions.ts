@@ -22,6 +22,8 @@ const firstEditions = {
   situations: 2,
   /** In `namespaces`, a new connection across a cut times out even at a proxy. Where it cannot, the pass of an application says so. */
   'connect-timeouts': 2,
+  /** A run stops waiting when every node has crashed, and `--stop-on-violation` ends the load at a crash that fails the run. */
+  'stop-after-crashes': 2,
 } as const;
 
 interface WithEdition {

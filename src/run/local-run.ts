@@ -299,9 +299,10 @@ class LocalRun {
     const record = this.#record;
     const faultCheck = new FaultCheck(cluster, plan.load.concurrency, (error) => this.#phases?.fail(error));
     this.#faultCheck = faultCheck;
+    const endsOnViolation = this.#options.stopOnViolation && this.#options.expectsViolation !== true;
     const loadWatch = record.watchLoad({
       found: this.#options.found && ((checker, finding) => this.#show(checker, finding)),
-      endsOnViolation: this.#options.stopOnViolation && this.#options.expectsViolation !== true,
+      endsOnViolation,
       endLoad: (end) => this.#phases?.endLoad(end),
     });
     const recorder = new Recorder(cluster.clock, [
@@ -334,6 +335,7 @@ class LocalRun {
       adviceOnPowerCuts: this.#options.adviceOnPowerCuts,
       violationFound: () => this.#findings > 0,
       wasStarved: (span) => wasStarvedDuring(span, { stalls: this.#stalls, cpuWaits: this.#cpuWaits }),
+      endsOnViolation,
       acceptsFailure: record.acceptsFailure.bind(record),
       stoppedLists: record.stoppedLists.bind(record),
       hold: (release) => {

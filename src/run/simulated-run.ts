@@ -244,6 +244,7 @@ class Simulation {
       counts: record.counts,
       decisions: this.#decisions,
       violationFound: () => this.#findingCount > 0,
+      endsOnViolation: this.#options.endsLoadOnViolation,
       acceptsFailure: record.acceptsFailure.bind(record),
       stoppedLists: record.stoppedLists.bind(record),
       hold: (release) => release(),

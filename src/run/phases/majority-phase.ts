@@ -123,6 +123,8 @@ interface MajorityOptions {
   readonly timeoutFactor: number;
   /** Number of leaders elected so far, as far as the system reports them, and when the last one was seen. */
   elections(): { readonly count: number; readonly lastAtMs: Ms };
+  /** Whether all of these nodes have crashed, so that waiting for them would show nothing. */
+  haveCrashed?(nodes: readonly NodeId[]): boolean;
 }
 
 interface ProbeOptions extends Omit<MajorityOptions, 'aloneMs' | 'elections'> {
@@ -174,6 +176,7 @@ function probeAvailability(options: ProbeOptions, probesFrom: number, done: (ser
     if (over) return;
     const why = whyNoMajority({ nodes, lost: lostNodes(cluster, members) }, core, whoServes);
     if (why !== undefined) return finish({ state: 'unavailable', why });
+    if (options.haveCrashed?.(members) === true) return finish({ state: 'unavailable', why: 'every node of the majority has crashed' });
     const fit = fitMembers();
     askNodes(cluster, system, fit, (bodies) => {
       if (over) return;

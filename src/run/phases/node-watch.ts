@@ -31,6 +31,7 @@ import { type Crash, checkCrashes } from '../checks/crash-check.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
 import type { KnownFailure } from '../record/unable-to-serve.ts';
+import { FatalCrashes } from './fatal-crashes.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
 import type { Outage, Outages } from './outages.ts';
 import { answersIn, askNodes, describeException, type StatusResponses } from './statuses.ts';
@@ -56,6 +57,7 @@ export interface NodeWatchOptions {
 export class NodeWatch {
   /** Without the deaths that a disk fault excuses. */
   readonly deaths: Crash[] = [];
+  readonly fatalCrashes: FatalCrashes;
   /** From each known crash until the node was ready again. */
   readonly knownCrashSpans: KnownFailure[] = [];
   /** A sentence about the first exit in an outage that may have been deliberate, or a crash. */
@@ -83,6 +85,7 @@ export class NodeWatch {
   #isOver = false;
 
   constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity, outages: Outages) {
+    this.fatalCrashes = new FatalCrashes(options.plan, options.cluster);
     this.#outages = outages;
     this.#activity = activity;
     this.#options = options;
@@ -125,6 +128,7 @@ export class NodeWatch {
         else this.#excused.push(death.node);
         const crash = this.deaths.find(({ node, boot }) => node === death.node && boot === death.boot);
         if (crash !== undefined && this.#mayBeDisturbedJob(death.node)) this.#ofPossibleJobs.add(crash);
+        else if (crash !== undefined && !this.#isKnownCrash(crash)) this.fatalCrashes.add(crash);
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.#nemesis.died(death.node, death.diskFailed);
         if (excuse !== undefined || lackedNeed) this.#reviveAfterOutage(death.node);

@@ -32,6 +32,8 @@ export class RecoveryChecks {
   loadStoppedAtMs: Ms | undefined;
   /** Whether a service has not recovered. Those checks then take the place of the final ones. */
   isFinal = false;
+  /** Whether probes or queries are using the clients, which the next phase would need. */
+  isProbing = false;
   readonly #options: RecoveryChecksOptions;
   /** The probes that a cluster has failed after a scenario. */
   #failedWrites: LivenessEvidence['writes'];
@@ -52,7 +54,9 @@ export class RecoveryChecks {
     const judge = (convergence?: Convergence): void => {
       if (!isLoaded()) return;
       const stoppedAtMs = cluster.clock.now();
+      this.isProbing = true;
       checks.judgeRecovery((hasRecovered) => {
+        this.isProbing = false;
         if (this.repairKnownHang(convergence, judgeWhenHealthy)) return;
         if (!hasRecovered) this.loadStoppedAtMs = stoppedAtMs;
         this.isFinal = !hasRecovered && !isCluster;

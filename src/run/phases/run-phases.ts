@@ -13,6 +13,7 @@ import {
   type FaultReport,
   type Finding,
   finalOperations,
+  type HistoryEvent,
   isTolerated,
   type Json,
   type JsonObject,
@@ -46,6 +47,7 @@ import type { LoadCounts } from '../goals/load-counts.ts';
 import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { hadEffect, type ServiceRecord } from '../record/figures.ts';
+import { stoppedOnViolation } from '../record/load-watch.ts';
 import { timesUnableToServe, timesWithoutLoad } from '../record/unable-to-serve.ts';
 import { FinalChecks } from './final-checks.ts';
 import { JudgedWaits } from './judged-waits.ts';
@@ -84,6 +86,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly violationFound: () => boolean;
   /** For `JudgedWaits`. */
   readonly wasStarved?: (span: Span) => boolean;
+  /** Whether a crash that fails the run ends the load. */
+  readonly endsOnViolation?: boolean | undefined;
   /** See `LocalRunOptions`. */
   readonly adviceOnPowerCuts?: string | undefined;
   /** For `FinalChecks` and `KnownHangs`. */
@@ -178,6 +182,8 @@ class Phases implements RunPhases {
   #loadEnd: LoadEnd | undefined;
   #scenarioError: Error | undefined;
   #over = false;
+  /** Set once the checks are done. A user who holds the cluster may then end its nodes. */
+  #isHeld = false;
   #loadFromMs: Ms | undefined;
   /** Undefined while the load runs. */
   #loadToMs: Ms | undefined;
@@ -275,6 +281,7 @@ class Phases implements RunPhases {
       clients: scenarioLoad,
       awaitsKnownHang: () => this.#hangs.isDeciding(),
     });
+    recorder.listen((event) => this.#stopAfterCrashes(event));
     const failed = (error: Error): void => this.#finish(error);
     cluster.observe({
       ...this.#watch.observer(() => this.#phase === 'set-up' && !this.#controls.hasCalled, failed),
@@ -306,6 +313,36 @@ class Phases implements RunPhases {
   #nodeReturned(node: NodeId): void {
     if (this.#phase === 'core') this.#evidence.majority = { state: 'unavailable', why: `something else started ${node} again` };
     this.#nemesis.returned(node);
+  }
+
+  /** Decides at an event of the history, where a replay can end the load again. */
+  #stopAfterCrashes({ index }: HistoryEvent): void {
+    const { plan, cluster, endsOnViolation } = this.#options;
+    const { fatalCrashes } = this.#watch;
+    if (!fatalCrashes.hasAny || this.#recovery.isProbing) return;
+    if (endsOnViolation === true && !this.#mayBeExcused()) this.endLoad({ event: index, reason: stoppedOnViolation });
+    if (fatalCrashes.haveEndedAll(plan.system.nodes)) cluster.clock.timer(0, () => this.#stopWaitingForCrashed());
+  }
+
+  /** After a fault or a stall that the system does not promise to survive, a crash is no violation. */
+  #mayBeExcused(): boolean {
+    const { plan, system } = this.#options;
+    const isOutside = ({ kind, beganAtMs }: FaultReport): boolean =>
+      beganAtMs !== undefined && !isTolerated(system, kind, plan.system.config);
+    return this.#lagsOutside > 0 || this.#nemesis.reports().some(isOutside);
+  }
+
+  /** The heal starts crashed nodes again, so the final checks still follow a load that ends here. After the heal, nothing starts them. */
+  #stopWaitingForCrashed(): void {
+    if (this.#over || this.#isHeld || this.#recovery.isProbing) return;
+    if (!this.#watch.fatalCrashes.haveEndedAll(this.#options.plan.system.nodes)) return;
+    if (this.#phase === 'safety' && this.#loadEnd === undefined) {
+      this.#checks.remarks.add('the load ended early: every node had crashed');
+      this.#endLoadPhase();
+    } else if (this.#phase === 'convergence' || this.#phase === 'final-reads') {
+      this.#checks.remarks.add('the final checks ended early: every node had crashed');
+      this.#finish();
+    }
   }
 
   #watchActivity(): Activity {
@@ -485,6 +522,7 @@ class Phases implements RunPhases {
       key: recorder.newestKey,
       timeoutFactor: this.#timeoutFactor(),
       elections,
+      haveCrashed: (nodes: readonly NodeId[]) => this.#watch.fatalCrashes.haveEndedAll(nodes),
     };
     checkMajorityAvailability(check, (result) => {
       if (this.#over) return;
@@ -601,6 +639,7 @@ class Phases implements RunPhases {
   }
 
   #holdAndFinish(): void {
+    this.#isHeld = true;
     // A user who holds the cluster wants to see it as the faults have left it.
     const finish = (): void => this.#controls.afterFinalReads(() => this.#finish());
     this.#watch.awaitPossibleJobs(() => this.#options.hold(finish));

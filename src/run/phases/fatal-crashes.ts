@@ -1,0 +1,33 @@
+/**
+ * The crashes after which a run need not wait any longer. Such a crash is a finding that the plan does not accept, and its node stays down
+ * until the heal. So the run cannot pass, whatever it skips.
+ */
+import type { Cluster, NodeDeath } from '../../cluster/index.ts';
+import { hasDefault, type NodeId, type Plan } from '../../core/index.ts';
+
+export class FatalCrashes {
+  readonly #plan: Plan;
+  readonly #cluster: Pick<Cluster, 'boot' | 'state' | 'lost'>;
+  /** For each node that has crashed: the last boot in which it did. */
+  readonly #boots = new Map<NodeId, number>();
+
+  constructor(plan: Plan, cluster: Pick<Cluster, 'boot' | 'state' | 'lost'>) {
+    this.#plan = plan;
+    this.#cluster = cluster;
+  }
+
+  get hasAny(): boolean {
+    return this.#boots.size > 0;
+  }
+
+  add({ node, boot }: NodeDeath): void {
+    if (hasDefault(this.#plan, 'stop-after-crashes')) this.#boots.set(node, boot);
+  }
+
+  /** Whether one of these nodes is down after a crash, and each other one is too, or can never start again. */
+  haveEndedAll(nodes: readonly NodeId[]): boolean {
+    const cluster = this.#cluster;
+    const hasCrashed = (node: NodeId): boolean => this.#boots.get(node) === cluster.boot(node) && cluster.state(node) === 'down';
+    return nodes.some(hasCrashed) && nodes.every((node) => hasCrashed(node) || cluster.lost(node) !== undefined);
+  }
+}
