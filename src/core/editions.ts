@@ -24,6 +24,8 @@ const firstEditions = {
   'connect-timeouts': 2,
   /** A run stops waiting when every node has crashed, and `--stop-on-violation` ends the load at a crash that fails the run. */
   'stop-after-crashes': 2,
+  /** A node that missed its `readyTimeout` during faults is started again when these have ended. */
+  'restart-late-nodes': 2,
 } as const;
 
 interface WithEdition {

@@ -6,6 +6,7 @@ import {
   damagedBy,
   type FaultReport,
   type FaultStep,
+  hasDefault,
   type Json,
   lateCopiesMsOf,
   type Ms,
@@ -25,6 +26,7 @@ import {
 import { createClockSkews, type Proof } from './active-fault.ts';
 import { checkSchedule } from './check-schedule.ts';
 import { holdOf, isControl } from './cluster-fault.ts';
+import { LateNodes } from './late-nodes.ts';
 import { Leaderships } from './leadership.ts';
 import { LoadGate } from './load-gate.ts';
 import { acceptExit, OF_MISSING_VOTER } from './member-fault.ts';
@@ -58,13 +60,15 @@ export interface NemesisOptions {
   /** The kinds of faults that the system defines. Default: none. */
   readonly faults?: Readonly<Record<string, ServiceFault>>;
   readonly isNodeSilent?: StepContext['isNodeSilent'];
+  /** Whether a fault is only latency for the whole load. Default: none is. */
+  readonly isBackground?: (id: string) => boolean;
 }
 
 /** The executor's hold on a cluster: it resolves, applies, undoes and proves single steps, and chooses none. It uses no promises, and no time but the cluster's. */
 export interface Nemesis {
   /** Arms these steps of the plan. Called once, at time zero: the beginning of the load phase. */
   begin(scheduled: readonly FaultStep[]): void;
-  /** Begins one more step now, and calls `done` when it is over. Only between `begin` and the next phase. */
+  /** Begins one more step now, and calls `done` when it is over and the nodes that it had kept from starting are back. Only between `begin` and the next phase. */
   add(step: FaultStep, done: () => void, scenario?: string): Pick<Step, 'state' | 'report' | 'end'>;
   /** The nodes that lead their services now. */
   leaders(): NodeId[];
@@ -135,17 +139,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   /** The heal in progress: the one that begins the majority phase, or the last one. */
   let healing: Healing | undefined;
 
-  const keeper = createNodeKeeper(cluster, nodes, options.startOptions, {
-    neededBy: (node) => nodesNeededBy(plan.system, node),
-    down: (node) => leaderships.ofNode(node).down(node),
-    started: (node, boot) => leaderships.ofNode(node).started(node, boot),
-    killedHalted(node) {
-      for (const step of steps) step.disturb();
-      options.record('node-died', { node, boot: cluster.boot(node), how: 'halted after a disk error' });
-    },
-    changed: retryAll,
-    failed: options.failed,
-  });
+  const { keeper, lateNodes } = keepNodes(options, leaderships, steps, retryAll);
   const context: StepContext = {
     ...worldOfSteps(options, leaderships, keeper, steps),
     whenBegun(after, begun, never) {
@@ -164,7 +158,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     done(step) {
       if (step.beganAtMs === undefined) for (const waiter of waiting.take(step)) waiter.never(neverBegan(step));
       reportHealed();
-      whenDone.get(step)?.();
+      lateNodes.startFreed(() => whenDone.get(step)?.());
     },
   };
 
@@ -204,6 +198,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     restart: (targets, done) => keeper.restart('control', targets, {}, () => done()),
     loadGate: context.loadGate,
     beginMajorityPhase(done, core) {
+      lateNodes.stop();
       if (core !== undefined) majorityFaults = majoritySteps(core);
       if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) injectStops(done);
       else endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? injectStops(done) : done(error)));
@@ -232,6 +227,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   }
 
   function endAll(done: Done): void {
+    lateNodes.stop();
     for (const step of steps) step.giveUp();
     context.triggers.close();
     for (const step of steps) step.end();
@@ -262,6 +258,29 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     healing = undefined;
     finished(healed.error);
   }
+}
+
+function keepNodes(options: NemesisOptions, leaderships: Leaderships, steps: readonly Step[], changed: () => void) {
+  const { plan, cluster, isBackground = () => false } = options;
+  const keeper = createNodeKeeper(cluster, plan.system.nodes, options.startOptions, {
+    neededBy: (node) => nodesNeededBy(plan.system, node),
+    down: (node) => leaderships.ofNode(node).down(node),
+    started(node, boot) {
+      leaderships.ofNode(node).started(node, boot);
+      lateNodes.started(node);
+    },
+    missedStart(node, fromMs) {
+      if (hasDefault(plan, 'restart-late-nodes')) lateNodes.missedStart(node, fromMs);
+    },
+    killedHalted(node) {
+      for (const step of steps) step.disturb();
+      options.record('node-died', { node, boot: cluster.boot(node), how: 'halted after a disk error' });
+    },
+    changed,
+    failed: options.failed,
+  });
+  const lateNodes = new LateNodes({ steps, startAgain: keeper.startAgain, isBackground });
+  return { keeper, lateNodes };
 }
 
 function nodesIn(context: StepContext) {

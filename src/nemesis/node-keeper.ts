@@ -7,10 +7,10 @@
  * it stays down only until no fault makes its disk fail. One that has halted instead of exiting is killed and restarted at that time. A node
  * that is lost (its disk is gone, or the node reported it as damaged) stays down permanently; the heal does not wait for it and does not
  * fail because of it. A node that was ready before but does not become ready after a restart does not fail the heal either, and the next
- * heal tries it again: it may be waiting for something that the faults took away.
+ * heal or `startAgain` tries it again: it may be waiting for something that the faults took away.
  */
 import { type Cluster, disksOf, notBack, type PowerCutLoss, processesOf, type StartOptions } from '../cluster/index.ts';
-import { type Done, FaultlineError, GRACE_FACTOR, type JsonObject, type LastingDiskRule, type NodeId } from '../core/index.ts';
+import { type Done, FaultlineError, GRACE_FACTOR, type JsonObject, type LastingDiskRule, type Ms, type NodeId } from '../core/index.ts';
 import type { NodeEffect, NodeEffects } from './targets.ts';
 import { createNodeStates, type Hold } from './targets.ts';
 import { createTurns } from './turns.ts';
@@ -49,6 +49,8 @@ export interface NodeKeeper {
   left(fault: string, node: NodeId): void;
   /** Starts a node that has ended by itself, as soon as nothing holds it down. */
   revive(node: NodeId): void;
+  /** Starts nodes that were not ready in time. Calls `done` when those without holds are up, or cannot be started. */
+  startAgain(nodes: readonly NodeId[], done: () => void): void;
   /** The next start of these nodes does not wait for the services that they need. */
   ignoreNeedsOnce(nodes: readonly NodeId[]): void;
   halted(node: NodeId): void;
@@ -67,6 +69,8 @@ export interface NodeKeeperEvents {
   neededBy?(node: NodeId): readonly (readonly NodeId[])[];
   down(node: NodeId): void;
   started(node: NodeId, boot: number): void;
+  /** Called when a start that began at `fromMs` has not made the node ready in time. */
+  missedStart?(node: NodeId, fromMs: Ms): void;
   /** Called when a node that had halted has been killed. */
   killedHalted?(node: NodeId): void;
   /** Called when a node's state has changed. */
@@ -112,6 +116,13 @@ export function createNodeKeeper(
       revive(node);
     },
     revive,
+    startAgain(targets, done) {
+      for (const node of targets) {
+        stateOf(node).barred = false;
+        stateOf(node).late = false;
+      }
+      whenSettled(targets, done);
+    },
     ignoreNeedsOnce(targets) {
       for (const node of targets) stateOf(node).ignoresNeeds = true;
     },
@@ -277,8 +288,9 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     const heedsNeeds = healing || stateOf(node).ignoresNeeds !== true;
     if (move === 'none' || (move === 'start' && heedsNeeds && events.neededBy?.(node).some(isAwaited) === true)) return;
     turns.take([node], (finish) => {
+      const fromMs = cluster.clock.now();
       const answer = (error?: Error, started?: { readonly boot: number }): void => {
-        if (error !== undefined) moveFailed(node, move, error);
+        if (error !== undefined) moveFailed(node, move, error, fromMs);
         else if (move === 'kill') {
           events.down(node);
           events.killedHalted?.(node);
@@ -311,13 +323,13 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     for (const listener of listeners) listener(boot);
   }
 
-  function moveFailed(node: NodeId, move: Move, error: Error): void {
+  function moveFailed(node: NodeId, move: Move, error: Error, fromMs: Ms): void {
     const gone = cluster.state(node) === 'down';
     // The node may have sent reports before it ended.
     if (move === 'start' && gone) events.down(node);
     // Already reported as the node's own death.
     if (cluster.lost(node) !== undefined || (move === 'start' && stateOf(node).crashed)) return;
-    if (error instanceof FaultlineError && error.code === notBack) notReadyAgain(node);
+    if (error instanceof FaultlineError && error.code === notBack) notReadyAgain(node, fromMs);
     else if (move === 'pause') stateOf(node).pausedBy.clear();
     // If a node ended before it could be resumed or killed, this is not a failure: the next move starts it.
     else if (move === 'start' || !gone) {
@@ -326,11 +338,12 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     }
   }
 
-  function notReadyAgain(node: NodeId): void {
+  function notReadyAgain(node: NodeId, fromMs: Ms): void {
     const own = stateOf(node);
     // A start that began before this heal is repeated in it.
     own.barred = !healing || own.healStarts > 0;
     own.late = own.barred;
+    events.missedStart?.(node, fromMs);
   }
 }
 

@@ -15,6 +15,7 @@ import {
   type ResolvedSystem,
   type RuleExplanation,
   type Span,
+  roundMs,
   type StuckEvidence,
   serviceOf,
   stateUnder,
@@ -393,6 +394,8 @@ interface LateEvidence {
    * Every fault had ended when the node was started. A node that was started earlier may have waited for something that a fault took away.
    */
   readonly isHealed: boolean;
+  /** No fault was active during the start, although more were to come. */
+  readonly isCalm?: boolean;
   /** Why the node had to be started again. */
   readonly why: string;
 }
@@ -417,7 +420,8 @@ export class LateStarts {
 
   add(start: LateStart, faults: readonly FaultReport[], deaths: readonly NodeDeath[]): void {
     const why = whyStarted(start, faults, new Set(deaths.map(({ node }) => node)));
-    this.all.push({ start, isHealed: start.fromMs >= this.#healAtMs, why });
+    const isCalm = faults.every(({ beganAtMs, endedAtMs = Infinity }) => beganAtMs === undefined || endedAtMs <= roundMs(start.fromMs));
+    this.all.push({ start, isHealed: start.fromMs >= this.#healAtMs, isCalm, why });
   }
 
   isGone(node: NodeId): boolean {
@@ -469,9 +473,8 @@ function lateRemarks(late: readonly LateEvidence[] = []): string[] {
     if (isFinding(one) || late.some((other) => isFinding(other) && other.start.node === start.node)) return [];
     const after = `${start.node}, started again at ${formatDuration(start.fromMs)},`;
     if (start.isReady) return [`slow: ${after} was ready only after ${formatDuration(start.waitedMs)}`];
-    return [
-      `slow: ${after} was not ready within ${formatDuration(start.waitedMs)}, which does not count against it, because faults were active`,
-    ];
+    const because = one.isCalm === true ? 'only its start after the last fault is judged' : 'faults were active';
+    return [`slow: ${after} was not ready within ${formatDuration(start.waitedMs)}, which does not count against it, because ${because}`];
   });
 }
 
