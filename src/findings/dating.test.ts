@@ -16,3 +16,17 @@ it.each([
   const found = { checker: 'liveness', finding: { rule, message: '' } };
   expect(scenariosOf(found, { fromMs: 2000.3, toMs: 9000 }, results, faults)).toEqual([{ name }]);
 });
+
+it.each(['no-convergence', 'core-stuck'])('%s of a stuck node is in the scenario in which its progress stopped', (rule) => {
+  const results: ScenarioResult[] = [
+    { scenario: 'first', state: 'tested', detail: '', spans: [{ fromMs: 1000, toMs: 2000 }] },
+    { scenario: 'second', state: 'tested', detail: '', spans: [{ fromMs: 2000, toMs: 5000 }], didNotRecover: true },
+    { scenario: 'majority-serves', state: 'not-triggered', detail: '', spans: [{ fromMs: 5000, toMs: 5001 }] },
+  ];
+  const faults = [
+    { id: 'f1', scenario: 'first', beganAtMs: 1000, endedAtMs: 1500 },
+    { id: 'f2', scenario: 'second', beganAtMs: 2000, endedAtMs: 2500 },
+  ] as FaultReport[];
+  const found = { checker: 'liveness', finding: { rule, message: '', evidence: { stuckNode: 'n2' } } };
+  expect(scenariosOf(found, { fromMs: 990, toMs: 1490 }, results, faults)).toEqual([{ name: 'first' }]);
+});

@@ -124,9 +124,11 @@ export function scenariosOf(
     .sort((a, b) => a.ran.fromMs - b.ran.fromMs);
   const suspects = findSuspectFaults(finding, span, faults);
   const withFault = attempts.filter(({ result, ran }) => hasInjected(suspects, result, ran));
-  const unrecovered = checker === 'liveness' ? results.filter(({ didNotRecover }) => didNotRecover === true) : [];
+  // The span of a stuck node is the time at which its progress stopped, and a later scenario may be the first to notice that.
+  const isOutage = checker === 'liveness' && finding.evidence?.['stuckNode'] === undefined;
+  const unrecovered = isOutage ? results.filter(({ didNotRecover }) => didNotRecover === true) : [];
   const candidates = (withFault.length > 0 ? withFault : attempts.slice(-1)).map(({ result }) => result);
-  const majority = checker === 'liveness' && isOfMajorityPhase(finding.rule) ? results.find(ranMajorityPhase) : undefined;
+  const majority = isOutage && isOfMajorityPhase(finding.rule) ? results.find(ranMajorityPhase) : undefined;
   if (majority !== undefined && unrecovered.length === 0)
     return [{ name: majority.scenario, ...defined({ description: majority.description }) }];
   const named = unrecovered.length > 0 ? unrecovered : candidates;
