@@ -26,6 +26,8 @@ const firstEditions = {
   'stop-after-crashes': 2,
   /** A node that missed its `readyTimeout` during faults is started again when these have ended. */
   'restart-late-nodes': 2,
+  /** Nodes that have not converged get one more write, so that their finding can say whether they only lacked that. */
+  'write-after-divergence': 2,
 } as const;
 
 interface WithEdition {

@@ -187,6 +187,11 @@ export interface ServiceProbes {
   converged(bodies: ReadonlyMap<NodeId, Json>): boolean;
   /** Whether a difference between statuses proves nothing. `defineSystem` sets it if `converged` is absent. */
   readonly comparesAll?: boolean;
+  /**
+   * Whether its nodes may differ until the next write, like a Raft whose new leader appends no no-op entry. Each check that finds them apart,
+   * also that of the majority phase, then sends writes of the workload while it waits. Not in an application. Default: they must agree without one.
+   */
+  readonly convergesAfterWrite?: boolean;
   /** Describes a status in a few words for findings: `n1 follows n2 in term 3, applied 0 of 82`. */
   describeStatus?(body: Json): string;
   /** Describes the difference if `converged` returns false, as the end of a sentence. */

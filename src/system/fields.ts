@@ -230,6 +230,7 @@ export const fieldGroups: Table = {
       ),
     },
     comparesAll: flag,
+    convergesAfterWrite: flag,
     describeStatus: returning(aString, ''),
     describeApart: returning(z.optional(aString), undefined),
     backlog: returning(

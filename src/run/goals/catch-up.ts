@@ -1,8 +1,8 @@
 import { getOrInsert, type NodeId, type NodeObservation, type SystemPlan, servicePlanOf } from '../../core/index.ts';
 
 /** A node is measured by the first of these that it reports. */
-const counters = ['applied', 'committed', 'stored'] as const;
-type Counter = (typeof counters)[number];
+export const counters = ['applied', 'committed', 'stored'] as const;
+export type Counter = (typeof counters)[number];
 
 /** Follows whether a node has reached the progress that the nodes of its service had when its fault ended. */
 export class CatchUp {

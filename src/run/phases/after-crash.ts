@@ -24,9 +24,11 @@ import {
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
+import { ConvergenceWrites } from './convergence-writes.ts';
 import { type FinalReadsResult, finalRounds, readEverywhere } from './final-reads.ts';
 import { awaitConvergence, type Convergence } from './majority-phase.ts';
 import { brokenResult, type RunPhasesResult } from './phases-result.ts';
+import { FIRST_PROBE } from './recovery.ts';
 import type { drivePhases, RunPhasesOptions } from './run-phases.ts';
 import { startNodes } from './start-nodes.ts';
 import { describeStatuses } from './statuses.ts';
@@ -109,6 +111,7 @@ class Recovery {
   readonly #before: BeforeCrash;
   readonly #done: (result: RunPhasesResult) => void;
   readonly #threads: ClientThread[];
+  readonly #convergenceWrites: ConvergenceWrites;
   readonly #deaths: NodeDeath[] = [];
   readonly #limitMs: Ms;
   /** The isolated nodes that have failed to serve. Nothing more is asked of them. */
@@ -139,6 +142,9 @@ class Recovery {
     const lastProcess = before.events.reduce((max, { process }) => Math.max(max, process), 0);
     const firstProcess = concurrency * (Math.floor(lastProcess / concurrency) + 1);
     this.#threads = openThreads({ ...options, workload: continuing(workload, plan, before.events), firstProcess });
+    let attempt = FIRST_PROBE;
+    const drawWrite = (thread: ClientThread): Operation | undefined => thread.probeWrite(attempt++, undefined);
+    this.#convergenceWrites = new ConvergenceWrites({ ...options, clock: cluster.clock, threads: this.#threads, drawWrite });
     cluster.observe({
       failed: (error) => this.end(error),
       finished: (node) => {
@@ -249,7 +255,8 @@ class Recovery {
 
   async #converge(which: 'first' | 'second'): Promise<void> {
     const { plan, cluster, system } = this.#options;
-    const waiting = { cluster, system, asked: () => this.#inService(plan.system.nodes), bound: { ms: this.#limitMs } };
+    const whenApart = this.#convergenceWrites.forCheck(() => this.#isOver);
+    const waiting = { cluster, system, asked: () => this.#inService(plan.system.nodes), bound: { ms: this.#limitMs }, whenApart };
     const result = await new Promise<Convergence>((resolve) => awaitConvergence(waiting, resolve));
     if (result.state === 'apart')
       throw this.#noService(`the nodes did not converge after their ${which} start`, `: ${describeStatuses(result.bodies).join('; ')}`);

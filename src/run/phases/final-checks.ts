@@ -24,6 +24,7 @@ import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
+import { ConvergenceWrites } from './convergence-writes.ts';
 import { feedersOf } from './feeders.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
 import type { KnownHangs } from './known-hangs.ts';
@@ -58,6 +59,7 @@ interface FinalChecksOptions {
 
 export class FinalChecks {
   readonly remarks: Set<string> = new Set();
+  readonly convergenceWrites: ConvergenceWrites;
   readonly #options: FinalChecksOptions;
   readonly #probes: WriteProbes;
   /** The workers that are not waited for again. */
@@ -72,6 +74,8 @@ export class FinalChecks {
   constructor(options: FinalChecksOptions) {
     this.#options = options;
     this.#probes = new WriteProbes({ ...options, clock: options.cluster.clock });
+    const drawWrite = (thread: ClientThread): Operation | undefined => this.#probes.draw(thread);
+    this.convergenceWrites = new ConvergenceWrites({ ...options, clock: options.cluster.clock, drawWrite });
   }
 
   /**
@@ -158,12 +162,12 @@ export class FinalChecks {
   /** Calls back with whether anything was sent. */
   probeWrites(done: (hasSent: boolean) => void): void {
     const { plan, evidence, fitNodes, timeoutFactor, isOver } = this.#options;
-    const sentBefore = this.#probes.sentCount;
+    const drawnBefore = this.#probes.drawnCount;
     const bound = { ...convergenceBound(plan, timeoutFactor()), extraMs: this.#options.backoffLeftMs() };
     this.#probes.probe(fitNodes(), bound, (probed) => {
       if (isOver()) return;
       evidence.writes = probed;
-      done(this.#probes.sentCount > sentBefore);
+      done(this.#probes.drawnCount > drawnBefore);
     });
   }
 

@@ -14,8 +14,8 @@ import {
   type Plan,
   type ResolvedSystem,
   type RuleExplanation,
-  type Span,
   roundMs,
+  type Span,
   type StuckEvidence,
   serviceOf,
   stateUnder,
@@ -24,6 +24,7 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
+import { type WithDivergence, withDivergence } from './divergence.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
 import { type Convergence, type MajorityResult, majorityNodes, unavailableResult } from './majority-phase.ts';
 import { type Probed, recoveryFindings } from './recovery.ts';
@@ -40,10 +41,10 @@ import {
 
 /** What the phases after the load have shown so far. A field is absent if its phase did not begin or did not finish. */
 export interface LivenessEvidence {
-  majority?: MajorityResult;
   /** A majority that served no write while a scenario kept the nodes of `core` away. */
   failedWait?: { readonly core: CorePlan; readonly result: MajorityResult; readonly span: Span };
-  convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };
+  majority?: WithDivergence<MajorityResult>;
+  convergence?: WithDivergence<Convergence | { readonly state: 'unavailable'; readonly why: string }>;
   /** Results of the final reads, for nodes that are up. */
   answers?: ReadonlyMap<NodeId, NodeAnswers>;
   /** Those of them at which final reads were left out, in any round. */
@@ -92,9 +93,9 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
   const findings = [
     ...failedWaitFindings(evidence, plan, system),
     ...recovery.findings,
-    ...majorityFindings(evidence, plan, system),
+    ...majorityFindings(evidence, plan, system).map((finding) => withDivergence(finding, evidence.majority?.divergence)),
     ...lateFindings(evidence.late, plan),
-    ...convergenceFindings(evidence, plan, system),
+    ...convergenceFindings(evidence, plan, system).map((finding) => withDivergence(finding, evidence.convergence?.divergence)),
     ...answerFindings(evidence, plan),
   ];
   const rest = resultWithoutFindings(evidence, plan, system, recovery.doubt);

@@ -29,6 +29,7 @@ import {
 } from '../../core/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import { Backlog } from './backlog.ts';
+import type { ConvergenceWrites, WhenApart } from './convergence-writes.ts';
 import { askNodes, awaitHealth, divergedServices, type StatusResponses } from './statuses.ts';
 
 /** The majority is held for this many times the longest failover. */
@@ -123,11 +124,13 @@ interface MajorityOptions {
   readonly timeoutFactor: number;
   /** Number of leaders elected so far, as far as the system reports them, and when the last one was seen. */
   elections(): { readonly count: number; readonly lastAtMs: Ms };
+  readonly convergenceWrites: ConvergenceWrites;
   /** Whether all of these nodes have crashed, so that waiting for them would show nothing. */
   haveCrashed?(nodes: readonly NodeId[]): boolean;
 }
 
-interface ProbeOptions extends Omit<MajorityOptions, 'aloneMs' | 'elections'> {
+interface ProbeOptions extends Omit<MajorityOptions, 'aloneMs' | 'elections' | 'convergenceWrites'> {
+  readonly convergenceWrites?: ConvergenceWrites;
   readonly needsOnlyWrite?: true;
   /** Whether the threads are needed for something else now. Default: no. */
   isAbandoned?(): boolean;
@@ -169,6 +172,7 @@ function probeAvailability(options: ProbeOptions, probesFrom: number, done: (ser
   let attempt = probesFrom;
   let over = false;
   const backlog = new Backlog(system);
+  const whenApart = options.convergenceWrites?.forCheck(() => over);
   const deadline = new Deadline(clock, majorityBound(plan, options.timeoutFactor)).onExpiry(missed);
   poll();
 
@@ -185,7 +189,8 @@ function probeAvailability(options: ProbeOptions, probesFrom: number, done: (ser
       const group = whoServes({ nodes, up: fit, cuts: core.cuts }).find((each) => needsOnlyWrite || holdTheSame(system, each, bodies));
       if (group !== undefined) return probe(group);
       stage = 'agreement';
-      pollLater();
+      if (whenApart === undefined) pollLater();
+      else whenApart(fit, pollLater);
     });
   }
 
@@ -340,6 +345,7 @@ interface ConvergenceOptions {
   /** The nodes that must hold the same data. Called before every status request, since a node can be lost in the meantime. */
   readonly asked: () => readonly NodeId[];
   readonly bound: Bound;
+  readonly whenApart?: WhenApart | undefined;
 }
 
 /** Waits until all nodes hold the same data, as the system's `converged` decides: for example, the same applied index and state hash. */
@@ -348,7 +354,7 @@ export function awaitConvergence(options: ConvergenceOptions, done: (result: Con
 }
 
 function pollConvergence(options: ConvergenceOptions, done: (result: Convergence) => void): void {
-  const { cluster, system, bound } = options;
+  const { cluster, system, bound, whenApart = (_, next) => next() } = options;
   const { clock } = cluster;
   const deadline = new Deadline(clock, bound);
   const backlog = new Backlog(system);
@@ -362,7 +368,7 @@ function pollConvergence(options: ConvergenceOptions, done: (result: Convergence
         if (!backlog.renewBound()) return done({ state: 'apart', waitedMs: afterMs, bodies });
         deadline.extend();
       }
-      clock.timer(POLL_MS, poll);
+      whenApart(nodes, () => clock.timer(POLL_MS, poll));
     });
   };
   poll();

@@ -35,6 +35,7 @@ import { FatalCrashes } from './fatal-crashes.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
 import type { Outage, Outages } from './outages.ts';
 import { answersIn, askNodes, describeException, type StatusResponses } from './statuses.ts';
+import { StuckNodes } from './stuck-nodes.ts';
 
 /** Time between two status requests. */
 const STATUS_INTERVAL_MS = 200;
@@ -58,6 +59,7 @@ export class NodeWatch {
   /** Without the deaths that a disk fault excuses. */
   readonly deaths: Crash[] = [];
   readonly fatalCrashes: FatalCrashes;
+  readonly stuckNodes: StuckNodes;
   /** From each known crash until the node was ready again. */
   readonly knownCrashSpans: KnownFailure[] = [];
   /** A sentence about the first exit in an outage that may have been deliberate, or a crash. */
@@ -86,6 +88,7 @@ export class NodeWatch {
 
   constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity, outages: Outages) {
     this.fatalCrashes = new FatalCrashes(options.plan, options.cluster);
+    this.stuckNodes = new StuckNodes(options.plan.system);
     this.#outages = outages;
     this.#activity = activity;
     this.#options = options;
@@ -293,7 +296,9 @@ export class NodeWatch {
   /** Takes the progress from the statuses of a final check, since the run may end before the next poll. */
   noteProgress(bodies: StatusResponses): void {
     for (const [node, body] of answersIn(bodies)) {
-      this.#activity.observe({ node, ...serviceOf(this.#options.system, node).observation.readStatus?.(body) });
+      const observation = { node, ...serviceOf(this.#options.system, node).observation.readStatus?.(body) };
+      this.#activity.observe(observation);
+      this.stuckNodes.observe({ ...observation, atMs: roundMs(this.#options.cluster.clock.now()) });
     }
   }
 
@@ -337,6 +342,7 @@ export class NodeWatch {
       this.elections = { count: this.elections.count + 1, lastAtMs: this.#options.cluster.clock.now() };
     }
     this.#activity.observe(observation);
+    this.stuckNodes.observe(observation);
     this.#nemesis.observe(observation);
     this.#options.observed(observation);
   }

@@ -30,8 +30,8 @@ const RETRY_MS: Ms = 200;
 export const ATTEMPTS = 3;
 /** A replica that has still failed after the faults must answer this many calls in a row, since a part of its pool may be dead. */
 const STREAK = 8;
-/** The probes of the majority phase have lower numbers. */
-const FIRST_PROBE = 5000;
+/** The probes of the majority phase, and the writes after a crash point, have lower numbers. */
+export const FIRST_PROBE = 5000;
 /** So many writes are drawn to learn their kinds. One is too few, because a compare-and-swap may never succeed. */
 const SAMPLED_WRITES = 16;
 
@@ -75,8 +75,8 @@ interface ProbesOptions {
 }
 
 export class WriteProbes {
-  /** The number of writes that were sent. */
-  sentCount = 0;
+  /** The number of writes that were drawn. `probe` sends each of its own. */
+  drawnCount = 0;
   readonly #options: ProbesOptions;
 
   constructor(options: ProbesOptions) {
@@ -103,6 +103,13 @@ export class WriteProbes {
       else this.#write(thread, owed, { deadline, errors: [], okCount: 0, streak: 0 }, goOn);
     };
     forAll(threads, next, () => done(probed));
+  }
+
+  /** Draws a write that no other operation of the run repeats; undefined if the workload has none, or none of the kind `f`. */
+  draw(thread: ClientThread, f?: string): Operation | undefined {
+    const operation = thread.probeWrite(FIRST_PROBE + this.drawnCount, undefined, f);
+    if (operation !== undefined) this.drawnCount += 1;
+    return operation;
   }
 
   /** A client of a cluster may belong to one node, so each node is probed by a client that it has served. */
@@ -152,9 +159,8 @@ export class WriteProbes {
     const { clock } = this.#options;
     const { deadline, errors } = tries;
     if (this.#options.isOver()) return;
-    const operation = thread.probeWrite(FIRST_PROBE + this.sentCount, undefined, owed.f);
+    const operation = this.draw(thread, owed.f);
     if (operation === undefined) return done();
-    this.sentCount += 1;
     const completed = (completion: Completion): void => {
       const waitedMs = deadline.elapsedMs();
       if (completion.type === 'ok') {

@@ -50,11 +50,12 @@ import { readOnlyOperations } from '../plan/systems.ts';
 import { hadEffect, type ServiceRecord } from '../record/figures.ts';
 import { stoppedOnViolation } from '../record/load-watch.ts';
 import { timesUnableToServe, timesWithoutLoad } from '../record/unable-to-serve.ts';
+import { Divergences } from './divergence.ts';
 import { FinalChecks } from './final-checks.ts';
 import { JudgedWaits } from './judged-waits.ts';
 import { KnownHangs } from './known-hangs.ts';
 import { refuseLeftoverData } from './leftover-data.ts';
-import { type LivenessEvidence, leaveUndecided, livenessRemarks } from './liveness.ts';
+import { type LivenessEvidence, leaveUndecided, livenessOf, livenessRemarks } from './liveness.ts';
 import {
   awaitConvergence,
   checkMajorityAvailability,
@@ -176,6 +177,7 @@ class Phases implements RunPhases {
   readonly #recovery: RecoveryChecks;
   readonly #waits: JudgedWaits;
   readonly #controls: QueryControls;
+  readonly #divergences: Divergences;
   #phase: PhaseProgress['phase'] = 'set-up';
   /** Set during the load phase. */
   #loadEndsAt: Ms | undefined;
@@ -264,6 +266,7 @@ class Phases implements RunPhases {
       awaitHealth: (healthy) => this.#awaitHealth(healthy),
     });
     this.#waits = new JudgedWaits({ ...ofChecks, evidence: this.#evidence, failed: (nodes) => this.#unsent.majorityFailed(nodes) });
+    this.#divergences = this.#examineDivergences(ofChecks.isOver);
     this.#faults = new RunFaults({
       plan,
       system,
@@ -368,6 +371,23 @@ class Phases implements RunPhases {
     return activity;
   }
 
+  #examineDivergences(isOver: () => boolean): Divergences {
+    const { system, decisions } = this.#options;
+    return new Divergences({
+      ...this.#options,
+      writes: this.#checks.convergenceWrites,
+      stuckNodes: this.#watch.stuckNodes,
+      faults: () => this.#nemesis.reports(),
+      findingsWith: (result) => livenessOf({ ...this.#wholeEvidence(), ...result }, decisions.toPlan(), system).findings,
+      isOver,
+    });
+  }
+
+  #wholeEvidence(): LivenessEvidence {
+    const { recorder } = this.#options;
+    return { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
+  }
+
   interrupt(why: string): void {
     if (this.#over || this.#interrupted !== undefined) return;
     this.#interrupted = why;
@@ -459,7 +479,9 @@ class Phases implements RunPhases {
   #awaitConvergence(timeoutFactor: number, done: Parameters<typeof awaitConvergence>[1]): void {
     const { plan, cluster, system } = this.#options;
     const bound = { ...convergenceBound(plan, timeoutFactor), extraMs: this.#outages.backoffLeftMs() };
-    awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), bound }, done);
+    const phase = this.#phase;
+    const whenApart = phase === 'set-up' ? undefined : this.#checks.convergenceWrites.forCheck(() => this.#over || this.#phase !== phase);
+    awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), bound, whenApart }, done);
   }
 
   #loadPhase(): void {
@@ -524,13 +546,18 @@ class Phases implements RunPhases {
       key: recorder.newestKey,
       timeoutFactor: this.#timeoutFactor(),
       elections,
+      convergenceWrites: this.#checks.convergenceWrites,
       haveCrashed: (nodes: readonly NodeId[]) => this.#watch.fatalCrashes.haveEndedAll(nodes),
     };
     checkMajorityAvailability(check, (result) => {
       if (this.#over) return;
       this.#evidence.majority ??= result;
       if (result.state === 'stuck') this.#unsent.majorityFailed(majorityNodes(plan.system.nodes, core));
-      this.#heal();
+      const counted = this.#evidence.majority;
+      this.#divergences.ofMajority(counted, core.cuts, (explained) => {
+        if (this.#evidence.majority === counted) this.#evidence.majority = explained;
+        this.#heal();
+      });
     });
   }
 
@@ -566,9 +593,12 @@ class Phases implements RunPhases {
       if (result.bodies !== undefined) this.#watch.noteProgress(result.bodies);
       const { plan, system } = this.#options;
       if (plan.system.from !== undefined) this.#evidence.overlooked = describeOverlooked(system, result.bodies);
-      if (this.#recovery.isFinal) this.#holdAndFinish();
-      else if (plan.phases.finalReadsMs === 0) this.#finishWithoutReads();
-      else this.#checks.restartHungWorkers(() => this.#checks.awaitWorkers(() => this.#finalChecks()));
+      this.#divergences.ofConvergence(result, (explained) => {
+        this.#evidence.convergence = explained;
+        if (this.#recovery.isFinal) this.#holdAndFinish();
+        else if (plan.phases.finalReadsMs === 0) this.#finishWithoutReads();
+        else this.#checks.restartHungWorkers(() => this.#checks.awaitWorkers(() => this.#finalChecks()));
+      });
     });
   }
 
@@ -659,13 +689,13 @@ class Phases implements RunPhases {
     this.#over = true;
     this.#faults.stop();
     this.#watch.stopPolling();
-    const { cluster, system, recorder, decisions } = this.#options;
+    const { cluster, system, decisions } = this.#options;
     const plan = decisions.toPlan();
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
     const remarks = [...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks(), ...this.#hangs.remarks(), ...this.#waits.remarks];
     this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks() }));
     for (const thread of this.#threads) thread.close();
-    const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
+    const evidence = this.#wholeEvidence();
     const faults = markedIfOutside(this.#nemesis.reports(), plan, system);
     remarks.push(...remarksOnFaults(faults, system, this.#lagsOutside));
     const liveness = this.#withoutUnsent(this.#recovery.liveness(evidence));
