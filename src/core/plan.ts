@@ -371,6 +371,11 @@ export function isBackgroundLatency({ faults, aims }: Pick<Plan, 'faults' | 'aim
   return aims?.added.includes(id) === true || step.latencyMs + (step.jitterMs ?? 0) <= BACKGROUND_LATENCY_MAX_MS;
 }
 
+/** The same, or a request that is repeated beside other faults. */
+export function isInBackground(plan: Pick<Plan, 'faults' | 'aims'>, id: string): boolean {
+  return isBackgroundLatency(plan, id) || plan.faults.some((step) => step.id === id && step.everyMs !== undefined);
+}
+
 function cutId({ from, to }: Link): string {
   return `core-${from}-${to}`;
 }

@@ -13,7 +13,7 @@ const RETRIES_MAX = 2;
 interface LateNodesOptions {
   readonly steps: readonly Step[];
   readonly startAgain: NodeKeeper['startAgain'];
-  /** Whether a fault lasts for the whole load, so that no node can wait for its end. */
+  /** Whether a fault goes on beside the others, so that no node should wait for its end. */
   isBackground(id: string): boolean;
 }
 

@@ -60,7 +60,7 @@ export interface NemesisOptions {
   /** The kinds of faults that the system defines. Default: none. */
   readonly faults?: Readonly<Record<string, ServiceFault>>;
   readonly isNodeSilent?: StepContext['isNodeSilent'];
-  /** Whether a fault is only latency for the whole load. Default: none is. */
+  /** Whether a fault is only latency for the whole load, or repeated snapshots. Default: none is. */
   readonly isBackground?: (id: string) => boolean;
 }
 

@@ -15,6 +15,7 @@ import { sleepingWorker } from './application/sleeping-worker.ts';
 import { lateAppend } from './cluster/late-append.ts';
 import * as logs from './cluster/logs.ts';
 import * as outages from './cluster/outages.ts';
+import { unsyncedLeader } from './cluster/unsynced-leader.ts';
 import * as votes from './cluster/votes.ts';
 import { brokenLink } from './coverage/broken-link.ts';
 import { diskWithData } from './coverage/disk-with-data.ts';
@@ -52,6 +53,7 @@ export const registry: readonly Registration[] = [
   { scenario: lateAppend, group: 'failover', snapshots: 'odd' },
   { scenario: votes.lateVotes, group: 'failover' },
   { scenario: votes.voterRestarts, group: 'failover' },
+  { scenario: unsyncedLeader, group: 'failover', suits: 'nodes', since: 2, needsDefaultFaults: () => true, wants: slowDisks },
   { scenario: outages.mixedFaults, group: 'failover' },
   { scenario: logs.figureEight, group: 'failover', snapshots: 'odd' },
   { scenario: logs.thirdLeader, group: 'failover', isClosing: true, snapshots: 'odd' },

@@ -95,6 +95,16 @@ export class Situation {
     return atLeast(wanted, this.counter('writes', nodes, 'ok'), 'write', `acknowledged by ${nodes.join(', ')}`);
   }
 
+  /** The node acknowledges a write from now on, whenever that was sent. */
+  acknowledges(node: NodeId): Evidence {
+    const { view } = this.#context;
+    const { acknowledgedAtMs, loadFromMs } = view.activity;
+    const sinceMs = loadFromMs + view.nowMs();
+    // A driver may not name the node.
+    const isSeen = (): boolean => [node, ''].some((name) => (acknowledgedAtMs.get(name) ?? 0) > sinceMs);
+    return unless(isSeen, `no write was acknowledged by ${node} in time`);
+  }
+
   /** The node takes so many writes from now on, and gives no clear answer. */
   unanswered(node: NodeId, wanted = 1): Evidence {
     return atLeast(wanted, this.counter('writes', [node], 'unanswered'), 'write', `left open by ${node}`);

@@ -14,7 +14,7 @@ import {
   type Finding,
   finalOperations,
   type HistoryEvent,
-  isBackgroundLatency,
+  isInBackground,
   isTolerated,
   type Json,
   type JsonObject,
@@ -210,7 +210,7 @@ class Phases implements RunPhases {
       ...defined({ failoverMaxMs, epochName: leadingEpochName(system), faults: system.catalog.faults }),
       whoServes,
       isNodeSilent: (node, found) => this.#isNodeSilent(node, found),
-      isBackground: (id) => isBackgroundLatency(options.decisions.toPlan(), id),
+      isBackground: (id) => isInBackground(options.decisions.toPlan(), id),
     });
     const activity = this.#watchActivity();
     this.#activity = activity;

@@ -45,9 +45,9 @@ export const freshCommit: FullScenario<ServiceView> = {
     const followers = cluster.without([leader]);
     // The followers store some writes, and the leader learns that only when it can no longer reach them.
     const answers = yield* cluster.hold(followers, [leader]);
-    const lateCommit = situation.acknowledged([leader], 1);
     yield* situation.try(situation.unanswered(leader, FEW), { orRest: [0.2, 0.4], withinMs: 0.4 * cluster.shortMs });
     yield* cluster.hold([leader], followers);
+    const lateCommit = situation.acknowledges(leader);
     yield* cluster.heal(answers);
     yield* cluster.delay(0.2, followers);
     yield* situation.await(lateCommit, { orRest: [0.2, 0.3], withinMs: cluster.shortMs });
@@ -110,7 +110,7 @@ export const laggingCandidate: FullScenario<ServiceView> = {
 export const staleLeaderReturns: FullScenario<ServiceView> = {
   name: 'stale-leader-returns',
   description:
-    'A leader that was partitioned with many unreplicated writes returns just when its successor, with few writes, is partitioned. Shows votes for the longer log, and conflicts that are overlooked or kept.',
+    'A leader that was partitioned with many unreplicated writes returns just when its successor, with few writes, is partitioned with a minority. Shows votes for the longer log, and conflicts that are overlooked or kept.',
   situation: 'the first leader returns with more open writes than its successor has acknowledged',
   uses: ['partition'],
   needs: ['failover'],
@@ -126,11 +126,13 @@ export const staleLeaderReturns: FullScenario<ServiceView> = {
     // The first write of a successor comes with all that have waited for it.
     const second = yield* situation.isSought ? cluster.awaitLeader(others) : cluster.awaitSuccessor(others);
     yield* situation.try(situation.acknowledged(others, 1), { withinMs: 0.1 * cluster.shortMs });
-    yield* cluster.partition([second]);
+    // In a bare majority, each election needs the vote of the first leader.
+    const away = situation.isSought ? cluster.minorityWith(second, [first]) : [second];
+    yield* cluster.partition(away);
     situation.require(unless(() => openCount() > laterCount(), `${first} kept no more writes open than ${second} acknowledged`));
     yield* cluster.heal(cut);
-    yield* cluster.awaitElection(first, cluster.without([second]));
-    yield* cluster.awaitWrite(cluster.without([second]));
+    yield* cluster.awaitElection(first, cluster.without(away));
+    yield* cluster.awaitWrite(cluster.without(away));
     return situation.result;
   },
 };

@@ -1,5 +1,5 @@
 /** Scenarios in which several candidates compete for the same votes. */
-import type { FullScenario, ServiceView } from '../../system/index.ts';
+import type { FullScenario, FullScenarioContext, NodeId, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
 import { Situation, unless } from '../situation.ts';
 
 export const splitVote: FullScenario<ServiceView> = {
@@ -16,14 +16,7 @@ export const splitVote: FullScenario<ServiceView> = {
     const leader = cluster.leader();
     const followers = cluster.without([leader]);
     yield* cluster.partition([leader]);
-    // A hold for each sender shows who has begun an election.
-    const holds: (readonly string[])[] = [];
-    for (const senders of situation.isSought ? followers.map((node) => [node]) : [followers]) {
-      holds.push(yield* cluster.hold(senders, followers));
-    }
-    const senderCount = (): number => holds.filter((held) => situation.affectedCount(held) > 0).length;
-    if (!situation.isSought) yield* context.sleep(cluster.longMs - cluster.drawMs(0.2, 0.3));
-    yield* situation.await(unless(() => senderCount() >= 2, 'fewer than two followers asked for votes'));
+    const holds = yield* situation.isSought ? holdUntilRivals(followers, cluster, situation) : holdForFailover(followers, cluster, context);
     const slow = yield* cluster.delay(0.25, followers);
     yield* cluster.heal(...holds);
     yield* cluster.rest(1.2, 1.5);
@@ -32,6 +25,23 @@ export const splitVote: FullScenario<ServiceView> = {
     return situation.result;
   },
 };
+
+type Holds = readonly (readonly string[])[];
+
+/** A hold for each sender shows who has begun an election. */
+function* holdUntilRivals(followers: readonly NodeId[], cluster: ScenarioCluster, situation: Situation): ScenarioSteps<Holds> {
+  const holds: (readonly string[])[] = [];
+  for (const sender of followers) holds.push(yield* cluster.hold([sender], followers));
+  const senderCount = (): number => holds.filter((held) => situation.affectedCount(held) > 0).length;
+  yield* situation.await(unless(() => senderCount() >= 2, 'fewer than two followers asked for votes'));
+  return holds;
+}
+
+function* holdForFailover(followers: readonly NodeId[], cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps<Holds> {
+  const held = yield* cluster.hold(followers, followers);
+  yield* context.sleep(cluster.longMs - cluster.drawMs(0.2, 0.3));
+  return [held];
+}
 
 export const lateVotes: FullScenario<ServiceView> = {
   name: 'late-votes',

@@ -1,10 +1,10 @@
-import type { FullScenario, FullScenarioView, ServiceView } from '../../system/index.ts';
+import type { FullScenario, ServiceView } from '../../system/index.ts';
 import { Situation, unless } from '../situation.ts';
-import { faultsFor, restartAll, slowSyncs, unlessAllowed } from './purposes.ts';
+import { faultsFor, nodesWithSnapshot, restartAll, slowSyncs, snapshotFaultOf, unlessAllowed } from './purposes.ts';
 
 /** Writes are applied between the syncs of a snapshot, and still succeed at a good rate. */
 const SLOW_SYNC_MS = 5;
-/** The load runs in bursts until each node has taken a snapshot in one. */
+/** The load runs in bursts until the nodes have taken snapshots in them. */
 const BURST_MS = 300;
 const BURST_COUNT_MAX = 5;
 const BURST_OPERATIONS_MAX = 500;
@@ -29,8 +29,10 @@ export const busySnapshots: FullScenario<ServiceView> = {
     yield* situation.withholdReplies();
     const slow = yield* slowSyncs('all', SLOW_SYNC_MS, context);
     const writes = situation.acknowledged(cluster.nodes, 30);
-    const countBefore = snapshotCount(view);
-    const snapshots = unless(() => snapshotCount(view) >= countBefore + cluster.nodes.length, 'too few snapshots were taken in time');
+    const fromMs = view.nowMs();
+    // A system may let only its leader take snapshots, or have a node that refuses for now.
+    const wantedCount = snapshotFaultOf(view)?.target === 'leader' ? 1 : Math.floor(cluster.nodes.length / 2) + 1;
+    const snapshots = unless(() => nodesWithSnapshot(fromMs, view).length >= wantedCount, 'too few nodes took a snapshot in time');
     for (let count = 0; count < BURST_COUNT_MAX && (snapshots() ?? writes()) !== undefined; count += 1) {
       yield* view.allowsFullSpeed ? context.atFullSpeed(BURST_MS, BURST_OPERATIONS_MAX) : context.sleep(BURST_MS);
     }
@@ -44,8 +46,3 @@ export const busySnapshots: FullScenario<ServiceView> = {
     return situation.result;
   },
 };
-
-/** The snapshots that the runner has had taken so far. */
-function snapshotCount(view: FullScenarioView): number {
-  return view.faults().flatMap(({ report }) => Object.values(Object(report.effect).doneAtMs ?? {}).flat()).length;
-}

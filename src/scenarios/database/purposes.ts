@@ -62,3 +62,10 @@ export function* restartAll(service: ServiceView, context: FullScenarioContext):
   yield* context.start({ kind: view.allows('power-cut-all') ? 'power-cut' : 'kill', target: service.target('all') }, { forMs: DOWN_MS });
   yield* context.awaitEnd();
 }
+
+/** The nodes that have taken one of the runner's repeated snapshots, requested after this time. */
+export function nodesWithSnapshot(sinceMs: number, view: FullScenarioView): NodeId[] {
+  const fromMs = view.activity.loadFromMs + sinceMs;
+  const byNode = view.faults().flatMap(({ report }) => Object.entries<number[]>(Object(report.effect).doneAtMs ?? {}));
+  return [...new Set(byNode.flatMap(([node, timesMs]) => (timesMs.some((atMs) => atMs >= fromMs) ? node : [])))];
+}

@@ -10,10 +10,11 @@ import type {
   SystemFaultView,
 } from '../../system/index.ts';
 import { Situation, unless } from '../situation.ts';
-import { crashKindOf, faultsFor, slowSyncs, snapshotFaultOf, unlessAllowed } from './purposes.ts';
+import { crashKindOf, faultsFor, nodesWithSnapshot, slowSyncs, snapshotFaultOf, unlessAllowed } from './purposes.ts';
 
 const DOWN_MS = 20;
-const REQUESTS_MAX = 3;
+/** By whether the scenario looks for its situation. */
+const REQUESTS_MAX = { sought: 6, unsought: 3 } as const;
 /** Stretches the installation of a snapshot, so that a crash can fall between two of its syncs. */
 const SLOW_SYNC_MS = 150;
 /** How long a snapshot may take to arrive, in the longest failovers. It is less likely to come if no fault has forced it. */
@@ -180,7 +181,7 @@ function* leaveBehind(
   yield* situation.awaitAbsence(node, others);
 
   const fault = snapshotFaultOf(view);
-  if (fault !== undefined) yield* compact(fault, others, cluster, context);
+  if (fault !== undefined) yield* compact(fault, others, cluster, context, situation);
   else if (view.allowsFullSpeed) yield* context.atFullSpeed(FILLING_MS, FILLING_OPERATIONS_MAX);
   else yield* context.sleep(FILLING_MS);
   // A connection that outlasts the partition would still deliver the entries that were sent into it.
@@ -194,11 +195,20 @@ function* resetLinks(node: NodeId, others: readonly NodeId[], context: FullScena
 }
 
 /** A node may refuse for a while, for example because it is still sending its last snapshot. */
-function* compact(fault: SystemFaultView, nodes: readonly NodeId[], cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps {
+function* compact(
+  fault: SystemFaultView,
+  nodes: readonly NodeId[],
+  cluster: ScenarioCluster,
+  context: FullScenarioContext,
+  situation: Situation,
+): ScenarioSteps {
   const { view } = context;
+  const fromMs = view.nowMs();
   let left = nodes;
-  for (let count = 0; count < REQUESTS_MAX && left.length > 0; count += 1) {
-    if (count > 0) yield* cluster.rest(1, 1.2);
+  const haveAnother = unless(() => left.every((node) => nodesWithSnapshot(fromMs, view).includes(node)), 'a node took no snapshot');
+  for (let count = 0; count < REQUESTS_MAX[situation.isSought ? 'sought' : 'unsought'] && left.length > 0; count += 1) {
+    if (count > 0) yield* situation.try(haveAnother, { orRest: [1, 1.2], withinMs: cluster.shortMs });
+    if (count > 0 && haveAnother() === undefined) return;
     if (fault.target === 'leader') {
       // A new leader may acknowledge writes before its status has been polled.
       yield* context.waitFor(() => nodes.includes(view.leaderOf() ?? ''), cluster.longMs);

@@ -42,6 +42,7 @@ describe('a pass names the situation that cannot arise', () => {
     ['restart-after-failovers', /without an answer/],
     ['unanswered-leader', /no write was left open/],
     ['late-append', /acknowledged/],
+    ['unsynced-leader', /acknowledged/],
     ['figure-eight', /no write was left open/],
     ['third-leader', /of 40 writes/],
     ['slow-catch-up', /of 40 writes/],
