@@ -26,7 +26,7 @@ export interface ClientsView {
   withheldCount(): number;
 }
 
-/** @experimental Each request holds until it is met, or the scenario ends. */
+/** @experimental Each request holds until it is met, or the system has recovered from the scenario. */
 export interface ScenarioClients extends ClientsView {
   /** Has some keys deleted that hold a value. The load then leaves them alone, so that a node that keeps one stays different. */
   deleteKeys(): ScenarioSteps;

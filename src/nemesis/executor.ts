@@ -422,7 +422,8 @@ export class Executor {
   }
 
   *#judgeRecovery(isSilent: boolean): Task {
-    const { judgeRecovery } = this.#options;
+    const { judgeRecovery, clients } = this.#options;
+    clients?.endRequests();
     yield (resume) =>
       judgeRecovery((hasRecovered) => {
         if (!hasRecovered) this.#stuckNodes = [];

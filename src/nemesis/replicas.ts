@@ -242,7 +242,8 @@ export class Replicas {
 
   /** Gives nodes that have returned time to catch up, or to depose the leader. Returns whether the cluster then serves. */
   *settle(): Script<boolean> {
-    yield* this.rest(0.4, 0.5);
+    if (this.view.clients === undefined) yield* this.rest(0.4, 0.5);
+    else yield* waitFor(() => this.#areTogether(), { ms: this.shortMs / 2 }, POLL_MS);
     const serves = yield* this.awaitWrite(this.nodes, this.view.plan.phases.convergenceMs);
     // Without a reported leader, the next scenario needs the writes of this time to find one.
     if (this.view.clients === undefined || this.#reportedLeader() === undefined) yield* this.rest(0.2, 0.3);
@@ -256,6 +257,14 @@ export class Replicas {
 
   get reportsLeaders(): boolean {
     return this.#reportsLeaders;
+  }
+
+  /** Whether every node reports the leader's epoch, and has caught up since its last fault. */
+  #areTogether(): boolean {
+    const { activity, epochOf } = this.view;
+    const leader = this.#reportedLeader();
+    const epoch = leader === undefined ? undefined : epochOf(leader);
+    return epoch !== undefined && this.nodes.every((node) => epochOf(node) === epoch && !activity.awaitingRecovery.has(node));
   }
 
   #reportedLeader(): NodeId | undefined {

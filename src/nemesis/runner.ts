@@ -123,9 +123,9 @@ export class ScenarioRunner {
     const { clients, plan } = this.run;
     const call = new ScenarioCall({ ...own, clients, turn: plan.seed + own.attempts.length }, (name) => this.replicasOf(name));
     attempt.result = yield* asScenario(scenario.name, call.run(place));
-    if (clients !== undefined) yield* askClients('end-requests');
     yield* heal();
     const serves = options.overlapsNext === true || (yield* this.#recover(attempt.result));
+    if (clients !== undefined) yield* askClients('end-requests');
     attempt.toMs = this.#nowMs();
     this.playing = undefined;
     // A mistake in a module's `goal` must break the run while there still is one.

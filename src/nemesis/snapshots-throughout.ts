@@ -1,5 +1,5 @@
 /** Many bugs need a snapshot at some moment that no scenario aims at. So the nodes take snapshots for as long as a scenario lasts. */
-import { type FaultSpec, inject, type Ms, type Script } from '../core/index.ts';
+import { askClients, type FaultSpec, inject, type Ms, type Script } from '../core/index.ts';
 import { isRepeatable } from './repeated-fault.ts';
 import type { RunView } from './run-view.ts';
 import type { ScenarioCase } from './scenario-case.ts';
@@ -12,7 +12,10 @@ export function* snapshotsThroughout(own: ScenarioCase, { system, clients }: Run
   if (clients === undefined || system.attachment !== undefined || !hasSnapshots(own)) return;
   const faults = Object.entries(system.catalog.faults ?? {});
   const [kind] = faults.find(([name, fault]) => fault.purpose === 'snapshot' && isRepeatable(fault) && own.view.allows(name)) ?? [];
-  if (kind !== undefined) yield* inject({ kind, target: 'all' } as FaultSpec, { everyMs: SNAPSHOT_EVERY_MS });
+  if (kind === undefined) return;
+  yield* inject({ kind, target: 'all' } as FaultSpec, { everyMs: SNAPSHOT_EVERY_MS });
+  // These calls are repeated after the recovery, when a node may know them only from a snapshot.
+  yield* askClients('withhold-replies');
 }
 
 function hasSnapshots({ registration, attempts }: ScenarioCase): boolean {

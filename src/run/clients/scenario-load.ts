@@ -109,7 +109,7 @@ export class ScenarioLoad implements ClientsView {
     for (const repeat of [...this.#withheld]) repeat();
   }
 
-  /** To be called when a scenario ends, and when the load stops. */
+  /** To be called after a scenario, and when the load stops. */
   endRequests(): void {
     this.#wantedDeleteCount = 0;
     this.request('repeat-calls');

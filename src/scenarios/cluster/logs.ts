@@ -123,9 +123,9 @@ export const staleLeaderReturns: FullScenario<ServiceView> = {
     const cut = yield* cluster.partition([first]);
     const openCount = situation.counter('writes', [first], 'unanswered');
     const laterCount = situation.counter('writes', others, 'ok');
-    // The first write of a successor comes with all that have waited for it.
+    // The successor is partitioned at its first write, before the others that have waited for it.
     const second = yield* situation.isSought ? cluster.awaitLeader(others) : cluster.awaitSuccessor(others);
-    yield* situation.try(situation.acknowledged(others, 1), { withinMs: 0.1 * cluster.shortMs });
+    yield* situation.try(situation.acknowledged(others, 1), { withinMs: cluster.shortMs });
     // In a bare majority, each election needs the vote of the first leader.
     const away = situation.isSought ? cluster.minorityWith(second, [first]) : [second];
     yield* cluster.partition(away);

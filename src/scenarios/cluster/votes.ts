@@ -2,6 +2,8 @@
 import type { FullScenario, FullScenarioContext, NodeId, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
 import { Situation, unless } from '../situation.ts';
 
+const BURST_WRITES = 25;
+
 export const splitVote: FullScenario<ServiceView> = {
   name: 'split-vote',
   description:
@@ -53,6 +55,7 @@ export const lateVotes: FullScenario<ServiceView> = {
   *run(service, context) {
     const cluster = yield* context.cluster(service);
     const situation = new Situation(context, cluster);
+    yield* awaitSteadyLoad(cluster, situation);
     const leader = cluster.leader();
     const slow = yield* cluster.delay(0.15, cluster.without([leader]));
     // A leader that was only partitioned would have the longest log, and refuse every candidate.
@@ -91,6 +94,7 @@ export const voterRestarts: FullScenario<ServiceView> = {
   *run(service, context) {
     const cluster = yield* context.cluster(service);
     const situation = new Situation(context, cluster);
+    yield* awaitSteadyLoad(cluster, situation);
     const absent = cluster.minorityWith(cluster.leader());
     const present = cluster.without(absent);
     const slow = yield* cluster.delay(0.15, present);
@@ -112,3 +116,8 @@ export const voterRestarts: FullScenario<ServiceView> = {
     return situation.result;
   },
 };
+
+/** The writes that have waited for the last scenario come at once. The logs would differ then, and voters would refuse the candidate. */
+function awaitSteadyLoad(cluster: ScenarioCluster, situation: Situation): ScenarioSteps {
+  return situation.try(situation.acknowledged(cluster.nodes, BURST_WRITES), { withinMs: cluster.shortMs });
+}
