@@ -105,6 +105,8 @@ interface FindsServices {
 export interface ReplicaView {
   /** The voters as this node has reported them last. */
   votersOf(node: NodeId): readonly NodeId[] | undefined;
+  /** What the node has last reported as `applied`, or else as `committed` or `stored`. */
+  progressOf?(node: NodeId): number | undefined;
   /** True unless the node reports otherwise. */
   hasReplica(node: NodeId): boolean;
   /** It grows when the node installs a snapshot that another one has sent, and with each line that matches `snapshotPattern`. */

@@ -3,13 +3,15 @@ import type { NodeId, NodeObservation, ReplicaView } from '../core/index.ts';
 
 export class ReplicaReports implements ReplicaView {
   readonly #voters = new Map<NodeId, readonly NodeId[]>();
+  readonly #progress = new Map<NodeId, NodeObservation['progress']>();
   readonly #withoutReplica = new Set<NodeId>();
   readonly #snapshotCounts = new Map<NodeId, number>();
   /** `installedSnapshots` of the last status. */
   readonly #polledCounts = new Map<NodeId, number>();
   #loggedCount = 0;
 
-  observe({ node, voters, hasReplica, installedSnapshots, polled }: NodeObservation): void {
+  observe({ node, voters, progress, hasReplica, installedSnapshots, polled }: NodeObservation): void {
+    if (progress !== undefined) this.#progress.set(node, { ...this.#progress.get(node), ...progress });
     if (voters !== undefined) this.#voters.set(node, [...voters]);
     if (hasReplica === false) this.#withoutReplica.add(node);
     else if (hasReplica === true || polled !== undefined) this.#withoutReplica.delete(node);
@@ -25,6 +27,11 @@ export class ReplicaReports implements ReplicaView {
 
   votersOf(node: NodeId): readonly NodeId[] | undefined {
     return this.#voters.get(node);
+  }
+
+  progressOf(node: NodeId): number | undefined {
+    const { applied, committed, stored } = this.#progress.get(node) ?? {};
+    return applied ?? committed ?? stored;
   }
 
   hasReplica(node: NodeId): boolean {

@@ -1,6 +1,7 @@
 /** Scenarios in which the logs of the nodes differ when an election comes. */
 import type { FullScenario, ServiceView } from '../../system/index.ts';
 import { allOf, Situation, unless } from '../situation.ts';
+import { electUnheard } from './candidates.ts';
 
 /** The numbers of writes that the steps wait for. */
 const FEW = 3;
@@ -178,11 +179,7 @@ export const figureEight: FullScenario<ServiceView> = {
     const firstCut = yield* cluster.partition([first]);
     const openWrite = situation.unanswered(first);
     const slow = yield* cluster.delay(0.15, followers);
-    const second = yield* cluster.awaitCandidate(followers);
-    // Its requests for votes leave within this time, and no answer arrives.
-    yield* cluster.rest(0.03, 0.05);
-    const unsent = yield* cluster.hold([second], cluster.without([second]));
-    yield* cluster.awaitLeader([second], cluster.shortMs);
+    const { node: second, unsent } = yield* electUnheard(followers, cluster, context, situation);
     const secondCut = yield* cluster.partition([second]);
     situation.require(openWrite);
 

@@ -1,6 +1,7 @@
 /** Scenarios in which several candidates compete for the same votes. */
 import type { FullScenario, FullScenarioContext, NodeId, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
 import { Situation, unless } from '../situation.ts';
+import { electUnheard } from './candidates.ts';
 
 const BURST_WRITES = 25;
 
@@ -99,12 +100,8 @@ export const voterRestarts: FullScenario<ServiceView> = {
     const present = cluster.without(absent);
     const slow = yield* cluster.delay(0.15, present);
     const down = yield* context.inject({ kind: 'kill', target: absent });
-    const candidate = yield* cluster.awaitCandidate(present);
+    const { node: candidate, unsent } = yield* electUnheard(present, cluster, context, situation);
     const others = cluster.without([candidate]);
-    // Its requests leave within this time, and no answer arrives.
-    yield* cluster.rest(0.03, 0.05);
-    const unsent = yield* cluster.hold([candidate], others);
-    yield* cluster.awaitLeader([candidate], cluster.shortMs);
     yield* situation.await(situation.met(unsent, `no message of ${candidate} was held`), { withinMs: 0.2 * cluster.shortMs });
     yield* cluster.partition([candidate]);
     // The voters start a little later, so that their own election comes second.
