@@ -15,7 +15,7 @@ const parts: readonly (readonly [title: string, path: string, type: string])[] =
   ['A scenario', 'src/core/scenario.ts', 'Scenario'],
   ['The context of a scenario', 'src/core/scenario.ts', 'ScenarioContext'],
   ['Experimental members of that context', 'src/core/scenario.ts', 'FullScenarioContext'],
-  ['What a scenario can ask of the clients', 'src/core/scenario-clients.ts', 'ScenarioClients'],
+  ['What a scenario can ask of the clients', 'src/core/scenario.ts', 'ScenarioClients'],
   ['What it can see of them', 'src/core/scenario-clients.ts', 'ClientsView'],
   ['The view of a scenario', 'src/core/scenario-view.ts', 'ScenarioView'],
   ['Options of `sqlDatabase`', 'src/system/sql-database.ts', 'SqlDatabaseOptions'],

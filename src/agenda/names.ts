@@ -1,5 +1,5 @@
 /** The scenarios that a user can select for a system. A module's scenario takes the name from one of ours. */
-import { badInput, didYouMean, type Edition, fixedNodesOf, type NodeId, type ResolvedSystem } from '../core/index.ts';
+import { badInput, didYouMean, type Edition, editionOf, fixedNodesOf, type NodeId, type Plan, type ResolvedSystem } from '../core/index.ts';
 import { type Registration, registry, type SystemShape } from '../scenarios/index.ts';
 
 /** With fewer nodes, no majority is left when the leader fails. */
@@ -25,11 +25,16 @@ export function scenariosOfAll(system: ResolvedSystem, nodes: readonly NodeId[],
 
 export function isSuitable({ group, suits }: Registration, system: SystemShape): boolean {
   const { hasServices, nodeCount, hasReplicas } = system;
-  if (group === 'database' && hasServices) return false;
+  if ((group === 'database' || suits === 'nodes') && hasServices) return false;
   if (group === 'failover' || suits === 'replicas') return hasReplicas;
   if (group === 'application' || suits === 'services') return hasServices;
   if (suits === 'own-faults') return system.hasOwnFaults;
-  return suits === undefined || (!hasServices && nodeCount > 1);
+  return suits === undefined || nodeCount > 1;
+}
+
+/** Edition 0 is no choice of the user, so its runs still name the scenarios of edition 1. */
+export function isOfNewerEdition({ since = 0 }: Pick<Registration, 'since'>, plan: Pick<Plan, 'edition'>): boolean {
+  return since > Math.max(1, editionOf(plan));
 }
 
 export function hasOwnFaults({ catalog: { faults = {} } }: ResolvedSystem): boolean {

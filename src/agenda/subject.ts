@@ -10,7 +10,7 @@ import {
   type SystemPlan,
 } from '../core/index.ts';
 import { type Registration, type RunShape, registry, type SystemShape } from '../scenarios/index.ts';
-import { FAILOVER_NODES_MIN, hasOwnFaults, isSuitable } from './names.ts';
+import { FAILOVER_NODES_MIN, hasOwnFaults, isOfNewerEdition, isSuitable } from './names.ts';
 
 export interface Subject {
   readonly system: ResolvedSystem;
@@ -50,6 +50,8 @@ export function listItems(
   return registry.flatMap((registration): AgendaItem[] => {
     const { group, isOnRequest } = registration;
     const scenario = registration.scenario.name;
+    // The pass of such a run says in one line that a newer edition tests more.
+    if (isOfNewerEdition(registration, subject.plan)) return [];
     if (group === 'failover' && mayFailOverUndeclared(subject)) return [{ scenario, state: 'left-out', reasons: ['no-failover'] }];
     const suitsEveryRun = group === 'coverage' && isOnRequest !== true;
     if (!suitsEveryRun && !isSuitable(registration, shape)) return [];

@@ -1,6 +1,5 @@
 /** What a scenario can see of single calls, and the few things that it can ask of the clients. */
 import type { NodeId } from './operation.ts';
-import type { ScenarioSteps } from './scenario.ts';
 import type { Ms } from './time.ts';
 
 /** @experimental Selects attempts. An operation has one for each node that it has asked. */
@@ -26,14 +25,5 @@ export interface ClientsView {
   withheldCount(): number;
 }
 
-/** @experimental Each request holds until it is met, or the system has recovered from the scenario. */
-export interface ScenarioClients extends ClientsView {
-  /** Has some keys deleted that hold a value. The load then leaves them alone, so that a node that keeps one stays different. */
-  deleteKeys(): ScenarioSteps;
-  /** Some clients lose the reply to a write that has succeeded. */
-  withholdReplies(): ScenarioSteps;
-  /** Those clients send their calls again, with the same identity. They do so earlier if their timeout is near. */
-  repeatCalls(): ScenarioSteps;
-}
-
+/** `ScenarioClients` explains them. */
 export type ClientRequest = 'delete-keys' | 'withhold-replies' | 'repeat-calls';

@@ -3,7 +3,7 @@ import type { FaultSpec } from './faults/kinds.ts';
 import type { Goal } from './goal.ts';
 import type { NodeId } from './operation.ts';
 import type { CorePlan } from './plan.ts';
-import type { ScenarioClients } from './scenario-clients.ts';
+import type { ClientsView } from './scenario-clients.ts';
 import type { ChosenFault, FullScenarioView, ScenarioService, ScenarioView } from './scenario-view.ts';
 import type { InjectOptions } from './script.ts';
 import type { Ms } from './time.ts';
@@ -116,6 +116,16 @@ export interface FullScenarioContext extends ScenarioContext {
   keepAway(choice: CorePlan): ScenarioSteps;
   /** Finds the leader of a service, and returns the means to cause failovers. */
   cluster(service: ScenarioService): ScenarioSteps<ScenarioCluster>;
+}
+
+/** @experimental Each request holds until it is met, or the system has recovered from the scenario. */
+export interface ScenarioClients extends ClientsView {
+  /** Has some keys deleted that hold a value. The load then leaves them alone, so that a node that keeps one stays different. */
+  deleteKeys(): ScenarioSteps;
+  /** Some clients lose the reply to a write that has succeeded. */
+  withholdReplies(): ScenarioSteps;
+  /** Those clients send their calls again, with the same identity. They do so earlier if their timeout is near. */
+  repeatCalls(): ScenarioSteps;
 }
 
 type Nodes = readonly NodeId[];

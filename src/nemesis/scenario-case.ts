@@ -1,5 +1,5 @@
 /** One scenario in one run: where it can run, its attempts so far, and the goals and results that follow from them. */
-import { adviceFor, describeReasons } from '../agenda/index.ts';
+import { adviceFor, describeReasons, isOfNewerEdition } from '../agenda/index.ts';
 import {
   defined,
   type FullScenario,
@@ -9,6 +9,7 @@ import {
   goal,
   type LeftOutItem,
   type Ms,
+  newestEdition,
   type ScenarioGoal,
   type ScenarioPlace,
   type ScenarioResult,
@@ -167,7 +168,9 @@ export class ScenarioCase {
 
   #findPlaces(): readonly ScenarioPlace[] {
     const { scenario, view, checks } = this;
-    if (this.registration?.group === 'database' && view.plan.system.services !== undefined) return [];
+    const { group, suits } = this.registration ?? {};
+    const isForClusters = group === 'database' || (group === 'failover' && suits === 'nodes');
+    if (isForClusters && view.plan.system.services !== undefined) return [];
     return checks.guard('places', () => {
       const places = scenario.places === undefined ? view.services : scenario.places(view);
       if (!Array.isArray(places) || (scenario.goal === undefined && places.length > PLACES_MAX)) {
@@ -202,6 +205,8 @@ export class ScenarioCase {
 
   #unmetNeed(place: string): Obstacle | undefined {
     const { view } = this;
+    if (isOfNewerEdition(this.registration ?? {}, view.plan))
+      return { lack: 'it is part of a newer edition', advice: `Use --edition ${newestEdition}` };
     const { needs = [] } = this.scenario;
     if (needs.length === 0) return undefined;
     if (needs.includes('reordering') && !view.tolerates('reorder')) {

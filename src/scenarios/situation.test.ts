@@ -17,29 +17,41 @@ interface World {
 /** Every 400 ms, the next node enters a new epoch, and then leads and takes the writes. */
 function play(name: string, { isBusy, edition = 2 }: World) {
   const epoch = () => Math.floor(run.nowMs / TERM_MS);
+  // The others follow the leader a moment later.
+  const epochOf = (node: string) => (node === leader() ? epoch() : Math.floor((run.nowMs - 20) / TERM_MS));
   const leader = () => leaders[epoch() % leaders.length] ?? '';
   const acknowledgedAtMs = new Map([['n1', 0]]);
   acknowledgedAtMs.get = (node) => (node === leader() ? run.nowMs : undefined);
   const writes = new Map([['put', new Map([['n1', Number.POSITIVE_INFINITY]])]]);
-  const react = (_: FaultStep) => ({ effect: { affected: isBusy ? 5 : 0 } });
+  // Only the first compaction is answered.
+  const react = ({ kind }: FaultStep) => {
+    const isUnanswered = String(kind) === 'vacuum' && run.steps.filter((step) => step.kind === kind).length > 1;
+    return { effect: { affected: isBusy ? 5 : 0 }, ...(isUnanswered && { state: 'merged' as const }) };
+  };
   const run: ScriptedRun = new ScriptedRun({
     faults: ['partition-isolate', 'kill', 'pause'],
-    aims: { hasFailovers: true, isChecked: true, scenarioFaults: ['delay', 'hold', 'kill-all', 'power-cut-all', 'slow-disk'] },
+    system: { durable: true, faults: { vacuum: { description: 'x', purpose: 'compaction', begin: { method: 'POST', path: '/vacuum' } } } },
+    aims: {
+      hasFailovers: true,
+      only: { name, isRequired: false },
+      scenarioFaults: ['delay', 'hold', 'kill-all', 'power-cut-all', 'slow-disk', 'vacuum'],
+    },
     activity: { acknowledgedAtMs, writes },
-    view: { leaders: () => [leader()], epochOf: (node) => (node === leader() ? epoch() : 0), ...(edition === 2 && { clients }) },
+    view: { leaders: () => [leader()], epochOf, ...(edition === 2 && { clients }) },
     react,
   });
   const { scenario } = registry.find((each) => each.scenario.name === name) ?? expect.fail(name);
   run.playFirst(scenario as FullScenario<never>);
   const { results, goals } = run.verdict();
-  return { result: results.find((each) => each.scenario === name), goals: goals.filter(({ id }) => id?.startsWith(`${name}/`)) };
+  return { result: results.find((each) => each.scenario === name), goals: goals.filter(({ id }) => id?.startsWith(name)) };
 }
 
 it.each([
   ['split-vote', 'fewer than two followers asked for votes'],
-  ['late-votes', 'no answer to n3 was held'],
-  ['voter-restarts', 'no message of n3 was held'],
-  ['late-append', 'no message was held'],
+  ['late-votes', 'no answer to n2 was held'],
+  ['voter-restarts', 'no message of n2 was held'],
+  ['unsynced-ack', 'no sync was delayed'],
+  ['late-append', 'no hold met the connection that carries the writes to n2, n3'],
 ])('names the situation of %s if its faults meet nothing, and still counts the scenario', (name, lack) => {
   const { result, goals } = play(name, { isBusy: false });
   expect(result).toMatchObject({ state: 'tested', situation: { isSeen: false, lack } });
@@ -51,6 +63,18 @@ it.each(['split-vote', 'late-votes', 'voter-restarts'])('sees the situation of %
   const { result, goals } = play(name, { isBusy: true });
   expect(result).toMatchObject({ state: 'tested', situation: { isSeen: true } });
   expect(describeUntested(goals)).toBeUndefined();
+});
+
+it('names the situation of candidate-restarts if no candidate is ever ahead of the others', () => {
+  const { result, goals } = play('candidate-restarts', { isBusy: true });
+  expect(result).toMatchObject({ state: 'tested', situation: { isSeen: false, lack: expect.stringContaining('had reached the epoch') } });
+  expect(openGoals(goals)).toEqual([]);
+});
+
+it('names the situation of interrupted-compaction if the task never succeeds again', () => {
+  const { result, goals } = play('interrupted-compaction', { isBusy: true });
+  expect(result).toMatchObject({ state: 'tested', situation: { isSeen: false, lack: 'the vacuum after the crashes did not succeed' } });
+  expect(openGoals(goals)).toEqual([]);
 });
 
 it('looks for no situation in edition 1', () => {

@@ -118,7 +118,8 @@ it('selects each suitable scenario, or names it with advice that selects it', as
     const { plan, system } = expansion;
     const agenda = agendaIn(expansion);
     const failsOver = subjectOf(expansion).clusters.length > 0;
-    const suitable = scenariosOfAll(system, plan.system.nodes, 2).filter((name) => failsOver || !causesFailovers(registrationOf(name)));
+    const ofEdition = scenariosOfAll(system, plan.system.nodes, plan.edition === 2 ? 2 : 1);
+    const suitable = ofEdition.filter((name) => failsOver || !causesFailovers(registrationOf(name)));
     expect(agenda.items.map(({ scenario }) => scenario)).toEqual(expect.arrayContaining(suitable));
 
     const leftOut = agenda.items.filter((item): item is LeftOutItem => item.state === 'left-out');
@@ -135,6 +136,13 @@ it('selects each suitable scenario, or names it with advice that selects it', as
     }
   };
   await fc.assert(fc.asyncProperty(commands, check), { numRuns: 60 });
+});
+
+it('lists a scenario of edition 2 only in that edition', async () => {
+  const namesIn = async (flags: Command['flags']) =>
+    agendaIn(await expansionOf({ system: 'raft', suite: undefined, flags })).items.map(({ scenario }) => scenario);
+  const earlier = await namesIn({ edition: 1 });
+  expect((await namesIn({})).filter((name) => !earlier.includes(name))).toEqual(['unsynced-leader', 'busy-snapshots']);
 });
 
 it.each<[string, Command, string, string]>([
