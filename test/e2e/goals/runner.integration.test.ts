@@ -1,6 +1,6 @@
 /** What the runner does around each scenario, and scenarios by their names, in whole simulated runs. */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RunVerdict } from '../../../src/core/index.ts';
 import { runCli } from '../support/test-cli.ts';
@@ -58,10 +58,13 @@ describe('a server that stops taking writes after a scenario', () => {
 });
 
 describe('a scenario by its name', () => {
-  it('is repeated, has no other fault, and its stored plan gives the same run', async () => {
-    const { code, verdict } = await systems.simulate('raft', '--scenario', 'deposed-leader');
+  it.each([
+    ['1', ['deposed-leader partition']],
+    ['2', ['deposed-leader partition', 'deposed-leader log-compaction']],
+  ])('is repeated in edition %s, has no other fault but snapshots, and its stored plan gives the same run', async (edition, faults) => {
+    const { code, verdict } = await systems.simulate('raft', '--scenario', 'deposed-leader', '--edition', edition);
     expect(code).toBe(0);
-    expect(new Set(verdict.faults.map(({ scenario, kind }) => `${scenario} ${kind}`))).toEqual(new Set(['deposed-leader partition']));
+    expect(new Set(verdict.faults.map(({ scenario, kind }) => `${scenario} ${kind}`))).toEqual(new Set(faults));
     expect(verdict.scenarios).toMatchObject([{ scenario: 'deposed-leader', state: 'tested' }]);
     expect(verdict.scenarios?.[0]?.spans.length).toBeGreaterThan(2);
     expect((await systems.run('results/latest/plan.json')).verdict.digest).toBe(verdict.digest);
@@ -123,10 +126,14 @@ it.each([
   ['figure-eight', 'cluster/logs', 'figureEight', () => withEpochs],
   ['dependency-stall', 'application/outages', 'dependencyStall', () => readFileSync(join(systems.folder, systems.shop()), 'utf8')],
 ])('runs a copy of %s in a module', async (name, file, exported, fields) => {
-  const source = readFileSync(new URL(`../../../src/scenarios/${file}.ts`, import.meta.url), 'utf8');
+  for (const path of ['situation', 'cluster/candidates', file]) {
+    const source = readFileSync(new URL(`../../../src/scenarios/${path}.ts`, import.meta.url), 'utf8');
+    mkdirSync(dirname(join(systems.folder, 'copied', path)), { recursive: true });
+    write(`copied/${path}.ts`, source.replace(/(?:\.\.\/)+system\/index\.ts/, 'faultline/system'));
+  }
   const system = write(
     `${name}.ts`,
-    `${source.replace('../../system/index.ts', 'faultline/system')}
+    `import { ${exported} } from './copied/${file}.ts';
     export default { ...${fields()}, scenarios: [{ ...${exported}, name: 'copy' }] };`,
   );
   const copy = await systems.simulate(system, '--scenario', 'copy', '--time-limit', '3s');
