@@ -29,7 +29,8 @@ function play(name: string, { isBusy, edition = 2 }: World) {
     return { effect: { affected: isBusy ? 5 : 0 }, ...(isUnanswered && { state: 'merged' as const }) };
   };
   const run: ScriptedRun = new ScriptedRun({
-    faults: ['partition-isolate', 'kill', 'pause'],
+    faults: ['partition-isolate', 'kill', 'pause', 'power-cut'],
+    plan: { edition },
     system: { durable: true, faults: { vacuum: { description: 'x', purpose: 'compaction', begin: { method: 'POST', path: '/vacuum' } } } },
     aims: {
       hasFailovers: true,
@@ -50,6 +51,7 @@ it.each([
   ['split-vote', 'fewer than two followers asked for votes'],
   ['late-votes', 'no answer to n2 was held'],
   ['voter-restarts', 'no message of n2 was held'],
+  ['unsynced-leader', 'no sync of n1 was delayed'],
   ['unsynced-ack', 'no sync was delayed'],
   ['late-append', 'no hold met the connection that carries the writes to n2, n3'],
 ])('names the situation of %s if its faults meet nothing, and still counts the scenario', (name, lack) => {

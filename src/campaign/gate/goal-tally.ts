@@ -2,7 +2,7 @@
  * In a campaign, the goals of services and links count over the runs of an entry: what one run has not affected, another may have. The
  * goals that concern a run as a whole do not, since such a run proves nothing.
  */
-import { type Goal, isCutShort, isMet, openGoals, type RunSummary } from '../../core/index.ts';
+import { type Goal, isCutShort, isMet, openGoals, type RunSummary, testOfSituation } from '../../core/index.ts';
 
 export class GoalTally {
   readonly #goals = new Map<string, { readonly entry: string; readonly goal: Goal }>();
@@ -41,7 +41,8 @@ export class GoalTally {
     const begun = new Set(placed.map(({ entry, goal }) => `${entry} ${goal.scenario}`));
     const all = known.filter(({ entry, goal }) => goal.place !== undefined || !begun.has(`${entry} ${goal.scenario}`));
     const isOneEntry = all.every(({ entry }) => entry === all[0]?.entry);
-    return all.map(({ entry, goal }) => (isOneEntry || entry === goal.scenario ? { goal } : { entry, goal }));
+    const namesEntry = (entry: string, goal: Goal): boolean => entry === goal.scenario || goal.test === testOfSituation(entry);
+    return all.map(({ entry, goal }) => (isOneEntry || namesEntry(entry, goal) ? { goal } : { entry, goal }));
   }
 }
 

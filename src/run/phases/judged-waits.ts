@@ -57,6 +57,7 @@ export class JudgedWaits {
         this.#nextProbe = probeCount;
         if (!isLoaded()) return;
         const span = { fromMs, toMs: cluster.clock.now() };
+        if (result.state === 'served' && result.afterMs > coreMs) this.#noteSlow(core, span);
         if (result.state === 'stuck' && isStillOwed() && this.#failsRun({ core, result, span })) return done(false);
         this.#whenIdle(() => {
           for (const thread of threads) thread.resume();
@@ -64,6 +65,11 @@ export class JudgedWaits {
         });
       }),
     );
+  }
+
+  #noteSlow(core: CorePlan, { fromMs, toMs }: Span): void {
+    const nodes = majorityNodes(this.#options.plan.system.nodes, core).join(', ');
+    this.remarks.push(`slow: ${nodes}, a connected majority, served no write from ${formatSeconds(fromMs)} to ${formatSeconds(toMs)}`);
   }
 
   #failsRun(failedWait: NonNullable<LivenessEvidence['failedWait']>): boolean {

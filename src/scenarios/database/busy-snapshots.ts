@@ -1,5 +1,5 @@
-import type { FullScenario, ServiceView } from '../../system/index.ts';
-import { Situation, unless } from '../situation.ts';
+import type { FullScenario, FullScenarioContext, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
+import { type Evidence, Situation, unless } from '../situation.ts';
 import { faultsFor, nodesWithSnapshot, restartAll, slowSyncs, snapshotFaultOf, unlessAllowed } from './purposes.ts';
 
 /** Writes are applied between the syncs of a snapshot, and still succeed at a good rate. */
@@ -29,13 +29,11 @@ export const busySnapshots: FullScenario<ServiceView> = {
     yield* situation.withholdReplies();
     const slow = yield* slowSyncs('all', SLOW_SYNC_MS, context);
     const writes = situation.acknowledged(cluster.nodes, 30);
-    const fromMs = view.nowMs();
-    // A system may let only its leader take snapshots, or have a node that refuses for now.
-    const wantedCount = snapshotFaultOf(view)?.target === 'leader' ? 1 : Math.floor(cluster.nodes.length / 2) + 1;
-    const snapshots = unless(() => nodesWithSnapshot(fromMs, view).length >= wantedCount, 'too few nodes took a snapshot in time');
+    const snapshots = yield* awaitedSnapshots(cluster, context);
     for (let count = 0; count < BURST_COUNT_MAX && (snapshots() ?? writes()) !== undefined; count += 1) {
       yield* view.allowsFullSpeed ? context.atFullSpeed(BURST_MS, BURST_OPERATIONS_MAX) : context.sleep(BURST_MS);
     }
+    yield* context.awaitEnd();
     situation.require(snapshots);
     situation.require(writes);
     if (slow !== undefined) yield* context.heal(slow);
@@ -46,3 +44,20 @@ export const busySnapshots: FullScenario<ServiceView> = {
     return situation.result;
   },
 };
+
+/** The runner repeats a cheap snapshot on every node. Any other may take seconds, and comes too rarely, so it is requested here. */
+function* awaitedSnapshots(cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps<Evidence> {
+  const { view } = context;
+  const fault = snapshotFaultOf(view);
+  const fromMs = view.nowMs();
+  if (fault === undefined || fault.isTask) {
+    // A node may refuse for now.
+    return unless(() => nodesWithSnapshot(fromMs, view).length > cluster.nodes.length / 2, 'too few nodes took a snapshot in time');
+  }
+  yield* context.start({ kind: fault.name, target: fault.target === 'leader' ? 'leader' : 'all' }, { forMs: 1 });
+  const isDone = (): boolean => {
+    const { state, endedAtMs } = view.faults(fault.name).at(-1)?.report ?? {};
+    return state === 'in-force' && endedAtMs !== undefined;
+  };
+  return unless(isDone, `the fault ${fault.name} had no effect`);
+}

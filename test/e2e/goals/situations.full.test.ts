@@ -42,7 +42,6 @@ describe('a pass names the situation that cannot arise', () => {
     ['restart-after-failovers', /without an answer/],
     ['unanswered-leader', /no write was left open/],
     ['late-append', /acknowledged/],
-    ['unsynced-leader', /acknowledged/],
     ['figure-eight', /no write was left open/],
     ['third-leader', /of 40 writes/],
     ['slow-catch-up', /of 40 writes/],
@@ -58,12 +57,20 @@ describe('a pass names the situation that cannot arise', () => {
     expectUnseen(await runAlone(name, '--concurrency', '1', '--rate', '1', '--time-limit', '1s'), name, lack);
   });
 
+  it('in a command with several scenarios', async () => {
+    const options = ['--concurrency', '1', '--rate', '1', '--time-limit', '1s', '--seed', '1'];
+    const { code, stdout } = await systems.run('--world', 'simulated', '--scenario', 'deposed-leader,third-leader', ...options);
+    expect(stdout).toMatch(/✓ third-leader .* its situation was not seen: only \d of 40 writes/);
+    expect(stdout).toMatch(/not tested +the situations of deposed-leader, third-leader\n/);
+    expect(code).toBe(0);
+  });
+
   it('in full-speed with one client', async () => {
     expectUnseen(await runAlone('full-speed', '--concurrency', '1'), 'full-speed', /single client/);
   });
 
   it('in mixed-faults with one fault', async () => {
-    const suite = { edition: 2, system: 'raft', nemesis: { scenarios: ['mixed-faults'], faults: ['partition-leader'] } };
+    const suite = { name: 'one-fault', edition: 2, system: 'raft', nemesis: { scenarios: ['mixed-faults'], faults: ['partition-leader'] } };
     writeFileSync(join(systems.folder, 'one-fault.yaml'), JSON.stringify(suite));
     expectUnseen(await runAlone('mixed-faults', 'one-fault.yaml'), 'mixed-faults', /had ended/);
   });
