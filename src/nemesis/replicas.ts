@@ -146,10 +146,13 @@ export class Replicas {
   }
 
   /** Holds new requests to a node. In namespaces, they pass a proxy only if a fault of clients was chosen. */
-  *holdClients(nodes: readonly NodeId[]): Script<string[]> {
+  *holdClients(nodes: readonly NodeId[], sparedEvery?: number): Script<string[]> {
     if (!this.#service.takesClients) return yield* this.hold(this.#callers(), nodes);
     const hasProxy = !worldNamed(this.view.plan.world).privateNamespaces || this.#allowed.has('slow-clients');
-    return hasProxy && this.#allowed.has('hold') ? [yield* inject({ kind: 'hold', from: 'clients', to: nodes })] : [];
+    const threads = Array.from({ length: this.view.plan.load.concurrency }, (_, thread) => thread);
+    const from =
+      sparedEvery === undefined ? 'clients' : threads.filter((thread) => thread % sparedEvery !== 0).map((thread) => `c${thread}`);
+    return hasProxy && from.length > 0 && this.#allowed.has('hold') ? [yield* inject({ kind: 'hold', from, to: nodes })] : [];
   }
 
   /** Delays what some nodes send by about this share of the shortest failover, if the run may do that. */

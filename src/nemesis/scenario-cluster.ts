@@ -30,7 +30,7 @@ export function createScenarioCluster(replicas: Replicas, { call, giveUp, unexpe
 
     partition: (nodes) => call('partition', replicas.partition(own(nodes))),
     hold: (from, to) => call('hold', replicas.hold(own(from), own(to))),
-    holdClients: (node) => call('holdClients', replicas.holdClients(own([node]))),
+    holdClients: (nodes, sparedEvery) => call('holdClients', replicas.holdClients(own([nodes].flat()), bound(sparedEvery))),
     delay: (share, from) => call('delay', replicas.delay(amount(share), own(from))),
     startBriefly: (fault) => call('startBriefly', replicas.startBriefly(fault.name)),
     heal(...faults) {

@@ -76,7 +76,7 @@ function* holdWrites(leader: NodeId, tools: Tools): ScenarioSteps<InjectedFault[
       if (earlier !== undefined) yield* context.heal(earlier);
     }
     const watched = moving.map((node) => ({ node, goesOn: advances(node, tools) }));
-    yield* situation.try(allOf(...watched.map(({ goesOn }) => goesOn)), { withinMs: cluster.shortMs / 2 });
+    yield* situation.try(allOf(...watched.map(({ goesOn }) => goesOn)), { withinMs: cluster.shortMs });
     moving = watched.filter(({ goesOn }) => goesOn() === undefined).map(({ node }) => node);
   }
   situation.require(unless(() => moving.length === 0, `no hold met the connection that carries the writes to ${moving.join(', ')}`));

@@ -7,6 +7,7 @@ import { electUnheard } from './candidates.ts';
 const FEW = 3;
 const SEVERAL = 10;
 const MANY = 40;
+const SPARED_CLIENTS_EVERY = 4;
 
 export const deposedLeader: FullScenario<ServiceView> = {
   name: 'deposed-leader',
@@ -124,14 +125,16 @@ export const staleLeaderReturns: FullScenario<ServiceView> = {
     const cut = yield* cluster.partition([first]);
     const openCount = situation.counter('writes', [first], 'unanswered');
     const laterCount = situation.counter('writes', others, 'ok');
-    // The successor is partitioned at its first write, before the others that have waited for it.
+    // The writes that wait for the successor would make its log the longer one, so it gets only a few.
+    yield* situation.try(situation.unanswered(first, SEVERAL), { withinMs: 0.8 * cluster.shortMs });
+    const requests = situation.isSought ? yield* cluster.holdClients(others, SPARED_CLIENTS_EVERY) : [];
     const second = yield* situation.isSought ? cluster.awaitLeader(others) : cluster.awaitSuccessor(others);
     yield* situation.try(situation.acknowledged(others, 1), { withinMs: cluster.shortMs });
     // In a bare majority, each election needs the vote of the first leader.
     const away = situation.isSought ? cluster.minorityWith(second, [first]) : [second];
     yield* cluster.partition(away);
     situation.require(unless(() => openCount() > laterCount(), `${first} kept no more writes open than ${second} acknowledged`));
-    yield* cluster.heal(cut);
+    yield* cluster.heal(cut, requests);
     yield* cluster.awaitElection(first, cluster.without(away));
     yield* cluster.awaitWrite(cluster.without(away));
     return situation.result;

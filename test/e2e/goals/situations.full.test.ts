@@ -70,7 +70,13 @@ describe('a pass names the situation that cannot arise', () => {
   });
 
   it('in mixed-faults with one fault', async () => {
-    const suite = { name: 'one-fault', edition: 2, system: 'raft', nemesis: { scenarios: ['mixed-faults'], faults: ['partition-leader'] } };
+    const suite = {
+      name: 'one-fault',
+      edition: 2,
+      system: 'raft',
+      workload: 'kv',
+      nemesis: { scenarios: ['mixed-faults'], faults: ['partition-leader'] },
+    };
     writeFileSync(join(systems.folder, 'one-fault.yaml'), JSON.stringify(suite));
     expectUnseen(await runAlone('mixed-faults', 'one-fault.yaml'), 'mixed-faults', /had ended/);
   });
