@@ -158,8 +158,10 @@ export interface ScenarioCluster {
   partition(nodes: Nodes): ScenarioSteps<FaultIds>;
   /** Holds what some nodes send to others. */
   hold(from: Nodes, to: Nodes): ScenarioSteps<FaultIds>;
-  /** Holds new requests to some nodes. `sparedEvery: 4` lets every fourth client through. */
-  holdClients(nodes: NodeId | Nodes, sparedEvery?: number): ScenarioSteps<FaultIds>;
+  /** Holds new requests to a node. */
+  holdClients(node: NodeId): ScenarioSteps<FaultIds>;
+  /** Holds new requests to these nodes, except those of every fourth client. Every run has it, but a cluster that a test has built need not. */
+  holdMostClients?(nodes: Nodes): ScenarioSteps<FaultIds>;
   /** Delays what some nodes send by about this share. */
   delay(share: number, from: Nodes): ScenarioSteps<FaultIds>;
   /** Begins one of the chosen faults, for about a failover. */

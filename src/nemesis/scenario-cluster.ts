@@ -9,6 +9,7 @@ export interface ClusterCaller {
   unexpected(expected: string, actual: unknown): Error;
 }
 
+const SPARED_CLIENTS_EVERY = 4;
 const NO_LEADER = 'no new leader was elected';
 
 export function createScenarioCluster(replicas: Replicas, { call, giveUp, unexpected }: ClusterCaller): ScenarioCluster {
@@ -30,7 +31,8 @@ export function createScenarioCluster(replicas: Replicas, { call, giveUp, unexpe
 
     partition: (nodes) => call('partition', replicas.partition(own(nodes))),
     hold: (from, to) => call('hold', replicas.hold(own(from), own(to))),
-    holdClients: (nodes, sparedEvery) => call('holdClients', replicas.holdClients(own([nodes].flat()), bound(sparedEvery))),
+    holdClients: (node) => call('holdClients', replicas.holdClients(own([node]))),
+    holdMostClients: (nodes) => call('holdMostClients', replicas.holdClients(own(nodes), SPARED_CLIENTS_EVERY)),
     delay: (share, from) => call('delay', replicas.delay(amount(share), own(from))),
     startBriefly: (fault) => call('startBriefly', replicas.startBriefly(fault.name)),
     heal(...faults) {

@@ -7,7 +7,6 @@ import { electUnheard } from './candidates.ts';
 const FEW = 3;
 const SEVERAL = 10;
 const MANY = 40;
-const SPARED_CLIENTS_EVERY = 4;
 
 export const deposedLeader: FullScenario<ServiceView> = {
   name: 'deposed-leader',
@@ -127,7 +126,7 @@ export const staleLeaderReturns: FullScenario<ServiceView> = {
     const laterCount = situation.counter('writes', others, 'ok');
     // The writes that wait for the successor would make its log the longer one, so it gets only a few.
     yield* situation.try(situation.unanswered(first, SEVERAL), { withinMs: 0.8 * cluster.shortMs });
-    const requests = situation.isSought ? yield* cluster.holdClients(others, SPARED_CLIENTS_EVERY) : [];
+    const requests = situation.isSought && cluster.holdMostClients !== undefined ? yield* cluster.holdMostClients(others) : [];
     const second = yield* situation.isSought ? cluster.awaitLeader(others) : cluster.awaitSuccessor(others);
     yield* situation.try(situation.acknowledged(others, 1), { withinMs: cluster.shortMs });
     // In a bare majority, each election needs the vote of the first leader.
