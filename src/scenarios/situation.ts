@@ -19,6 +19,8 @@ interface WaitOptions {
 const AWAITED_FAILOVERS = 2;
 /** More than the few entries that a store keeps behind a snapshot. */
 const MISSED_WRITES = 30;
+/** A node may have got so many writes, and not yet have reported them. */
+const IN_FLIGHT_WRITES = 2;
 
 export class Situation {
   /** False in edition 1. */
@@ -68,6 +70,14 @@ export class Situation {
     }, options);
   }
 
+  /** Gives a node that has returned a time between two shares of the shortest failover, or less if it is seen to catch up. */
+  *awaitCatchUp(node: NodeId, least: number, most: number): ScenarioSteps {
+    const cluster = this.#cluster;
+    if (cluster === undefined) return;
+    if (this.isSought && this.#progressOf(node) > 0) yield* this.try(this.advances(node), { withinMs: most * cluster.shortMs });
+    else yield* cluster.rest(least, most);
+  }
+
   /** With `appliesOnce`: waits until a call has succeeded whose client has not got the reply. `repeatCalls` must follow. */
   *withholdReplies(): ScenarioSteps {
     const { clients } = this.#context;
@@ -105,6 +115,14 @@ export class Situation {
     return unless(isSeen, `no write was acknowledged by ${node} in time`);
   }
 
+  /** The node gets further than any is now. If it reports no progress, only a write of the cluster can show that. */
+  advances(node: NodeId): Evidence {
+    const nodes = this.#cluster?.nodes ?? [node];
+    if (this.#progressOf(node) === 0) return this.acknowledged(nodes, 1);
+    const highest = Math.max(...nodes.map((each) => this.#progressOf(each)));
+    return unless(() => this.#progressOf(node) > highest + IN_FLIGHT_WRITES, `${node} got no newer writes in time`);
+  }
+
   /** The node takes so many writes from now on, and gives no clear answer. */
   unanswered(node: NodeId, wanted = 1): Evidence {
     return atLeast(wanted, this.counter('writes', [node], 'unanswered'), 'write', `left open by ${node}`);
@@ -128,6 +146,10 @@ export class Situation {
   /** One of these faults has met a message or a sync. */
   met(faults: readonly (string | InjectedFault | undefined)[], lack: string): Evidence {
     return unless(() => this.affectedCount(faults) > 0, lack);
+  }
+
+  #progressOf(node: NodeId): number {
+    return this.#context.view.replicas.progressOf?.(node) ?? 0;
   }
 }
 

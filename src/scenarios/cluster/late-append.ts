@@ -14,8 +14,6 @@ const RESEND_WITHIN_MS = 3000;
 const OVERTAKING_WRITES = 10;
 /** The first message may be one of another connection than that of the writes. */
 const HOLDS_PER_FOLLOWER_MAX = 6;
-/** A follower may have got so many writes before its hold, and not yet have reported them. */
-const IN_FLIGHT_WRITES = 2;
 
 interface Tools {
   readonly cluster: ScenarioCluster;
@@ -36,7 +34,7 @@ export const lateAppend: FullScenario<ServiceView> = {
     const cluster = yield* context.cluster(service);
     const situation = new Situation(context, cluster);
     const tools = { cluster, context, situation };
-    const allAdvance = (): Evidence => allOf(...cluster.nodes.map((node) => advances(node, tools)));
+    const allAdvance = (): Evidence => allOf(...cluster.nodes.map((node) => situation.advances(node)));
     const hasStreams = situation.isSought && view.losesMessages !== true;
     if (hasStreams) yield* situation.try(allAdvance());
     const leader = cluster.leader();
@@ -75,7 +73,7 @@ function* holdWrites(leader: NodeId, tools: Tools): ScenarioSteps<InjectedFault[
       holds.set(node, yield* holdMessages(leader, [node], 1, tools));
       if (earlier !== undefined) yield* context.heal(earlier);
     }
-    const watched = moving.map((node) => ({ node, goesOn: advances(node, tools) }));
+    const watched = moving.map((node) => ({ node, goesOn: situation.advances(node) }));
     yield* situation.try(allOf(...watched.map(({ goesOn }) => goesOn)), { withinMs: cluster.shortMs });
     moving = watched.filter(({ goesOn }) => goesOn() === undefined).map(({ node }) => node);
   }
@@ -89,12 +87,4 @@ function* holdMessages(leader: NodeId, to: string | readonly NodeId[], count: nu
   const held = yield* context.inject({ kind: 'hold', from: cluster.targetOf([leader]), to, count });
   yield* situation.try(situation.met([held], 'no message was held'), { withinMs: cluster.shortMs / 4 });
   return held;
-}
-
-/** The node gets further than any is now. If it reports no progress, only a write of the cluster can show that. */
-function advances(node: NodeId, { cluster, context, situation }: Tools): Evidence {
-  const progressOf = (each: NodeId): number => context.view.replicas.progressOf?.(each) ?? 0;
-  if (progressOf(node) === 0) return situation.acknowledged(cluster.nodes, 1);
-  const highest = Math.max(...cluster.nodes.map(progressOf));
-  return unless(() => progressOf(node) > highest + IN_FLIGHT_WRITES, `${node} got no newer writes in time`);
 }

@@ -4,12 +4,14 @@ import { Situation } from '../situation.ts';
 
 /** A sync lasts this share of the shortest failover, so that the leader stays. */
 const SYNC_SHARE = 0.25;
+/** A power cut may keep a part of what was not synced, so one write is often too few. */
+const EXPOSED_WRITES = 5;
 
 export const unsyncedLeader: FullScenario<ServiceView> = {
   name: 'unsynced-leader',
   description:
-    'A leader with slow syncs acknowledges a write that only a bare majority has, and loses power. It returns among the nodes that lack the write. Shows a leader that counts its own copy before that is on disk.',
-  situation: 'the leader acknowledges a write while its syncs are delayed',
+    'A leader with slow syncs acknowledges writes that only a bare majority has, and loses power. It returns among the nodes that lack them. Shows a leader that counts its own copy before that is on disk.',
+  situation: 'the leader acknowledges several writes while its syncs are delayed',
   uses: ['partition', 'power-cut'],
   usesAnyFault: true,
   needs: ['failover'],
@@ -22,7 +24,7 @@ export const unsyncedLeader: FullScenario<ServiceView> = {
     const holders = cluster.minorityWith(cluster.oneOf(cluster.without([leader], behind)), [leader, ...behind]);
     const cut = yield* cluster.partition(behind);
     const slow = yield* slowSyncs([leader], Math.ceil(SYNC_SHARE * cluster.shortMs), context);
-    yield* situation.await(situation.acknowledged(cluster.without(behind), 1));
+    yield* situation.await(situation.acknowledged(cluster.without(behind), EXPOSED_WRITES));
     const down = yield* context.inject({ kind: 'power-cut', target: [leader] });
     yield* cluster.partition(holders);
     yield* cluster.heal(cut);

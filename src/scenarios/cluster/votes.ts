@@ -19,11 +19,14 @@ export const splitVote: FullScenario<ServiceView> = {
     const leader = cluster.leader();
     const followers = cluster.without([leader]);
     yield* cluster.partition([leader]);
-    const holds = yield* situation.isSought ? holdUntilRivals(followers, cluster, situation) : holdForFailover(followers, cluster, context);
+    const { holds, rivals } = yield* situation.isSought
+      ? holdUntilRivals(followers, cluster, situation)
+      : holdForFailover(followers, cluster, context);
+    const divided = yield* divideVoters(rivals, followers, cluster);
     const slow = yield* cluster.delay(0.25, followers);
     yield* cluster.heal(...holds);
     yield* cluster.rest(1.2, 1.5);
-    yield* cluster.heal(slow);
+    yield* cluster.heal(slow, ...divided);
     yield* cluster.awaitLeader(followers);
     return situation.result;
   },
@@ -31,19 +34,37 @@ export const splitVote: FullScenario<ServiceView> = {
 
 type Holds = readonly (readonly string[])[];
 
-/** A hold for each sender shows who has begun an election. */
-function* holdUntilRivals(followers: readonly NodeId[], cluster: ScenarioCluster, situation: Situation): ScenarioSteps<Holds> {
-  const holds: (readonly string[])[] = [];
-  for (const sender of followers) holds.push(yield* cluster.hold([sender], followers));
-  const senderCount = (): number => holds.filter((held) => situation.affectedCount(held) > 0).length;
-  yield* situation.await(unless(() => senderCount() >= 2, 'fewer than two followers asked for votes'));
-  return holds;
+interface HeldElection {
+  readonly holds: Holds;
+  /** The followers that were seen to ask for votes. */
+  readonly rivals: readonly NodeId[];
 }
 
-function* holdForFailover(followers: readonly NodeId[], cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps<Holds> {
+/** A hold for each sender shows who has begun an election. */
+function* holdUntilRivals(followers: readonly NodeId[], cluster: ScenarioCluster, situation: Situation): ScenarioSteps<HeldElection> {
+  const holds = new Map<NodeId, readonly string[]>();
+  for (const sender of followers) holds.set(sender, yield* cluster.hold([sender], followers));
+  const senders = (): NodeId[] => followers.filter((node) => situation.affectedCount(holds.get(node) ?? []) > 0);
+  yield* situation.await(unless(() => senders().length >= 2, 'fewer than two followers asked for votes'));
+  return { holds: [...holds.values()], rivals: senders() };
+}
+
+function* holdForFailover(
+  followers: readonly NodeId[],
+  cluster: ScenarioCluster,
+  context: FullScenarioContext,
+): ScenarioSteps<HeldElection> {
   const held = yield* cluster.hold(followers, followers);
   yield* context.sleep(cluster.longMs - cluster.drawMs(0.2, 0.3));
-  return [held];
+  return { holds: [held], rivals: [] };
+}
+
+/** Each of two rivals reaches only half of the other followers. Otherwise the faster one mostly gets all their votes. */
+function* divideVoters([first, second]: readonly NodeId[], followers: readonly NodeId[], cluster: ScenarioCluster): ScenarioSteps<Holds> {
+  if (first === undefined || second === undefined) return [];
+  const voters = followers.filter((node) => node !== first && node !== second);
+  const half = Math.floor(voters.length / 2);
+  return [yield* cluster.hold([first], voters.slice(half)), yield* cluster.hold([second], voters.slice(0, half))];
 }
 
 export const lateVotes: FullScenario<ServiceView> = {

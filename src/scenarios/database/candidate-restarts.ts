@@ -1,4 +1,4 @@
-import type { FullScenario, FullScenarioContext, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
+import type { FullScenario, FullScenarioContext, NodeId, ScenarioCluster, ScenarioSteps, ServiceView } from '../../system/index.ts';
 import { Situation, unless } from '../situation.ts';
 import { crashKindOf, snapshotFaultOf } from './purposes.ts';
 
@@ -16,15 +16,35 @@ export const candidateRestarts: FullScenario<ServiceView> = {
   *run(service, context) {
     const cluster = yield* context.cluster(service);
     const situation = new Situation(context, cluster);
-    yield* restartLoser(cluster, context);
-    yield* cluster.rest(0.6, 0.8);
+    const loser = yield* restartLoser(cluster, context, situation);
+    yield* situation.awaitCatchUp(loser, 0.6, 0.8);
     yield* cluster.awaitWrite();
     yield* restartUnheard(cluster, context, situation);
     return situation.result;
   },
 };
 
-function* restartLoser(cluster: ScenarioCluster, context: FullScenarioContext): ScenarioSteps {
+function* restartLoser(cluster: ScenarioCluster, context: FullScenarioContext, situation: Situation): ScenarioSteps<NodeId> {
+  let election = yield* loseElection(cluster, context, situation);
+  if (situation.isSought && election.wasRepeated) election = yield* loseElection(cluster, context, situation);
+  const { candidate } = election;
+  // A snapshot may rewrite the file that has the vote.
+  const snapshot = snapshotFaultOf(context.view);
+  if (snapshot?.isTask === true)
+    yield* context.heal(yield* context.inject({ kind: snapshot.name, target: [candidate] }, { mayBeIdle: true }));
+  yield* context.start({ kind: crashKindOf(context.view), target: [candidate] }, { forMs: DOWN_MS });
+  yield* context.awaitEnd();
+  return candidate;
+}
+
+interface LostElection {
+  readonly candidate: NodeId;
+  /** The others needed a later epoch than the candidate's, as after a split vote. Its vote for itself then no longer matters. */
+  readonly wasRepeated: boolean;
+}
+
+function* loseElection(cluster: ScenarioCluster, context: FullScenarioContext, situation: Situation): ScenarioSteps<LostElection> {
+  const epochOf = (node: NodeId): number => context.view.epochOf(node) ?? 0;
   const leader = cluster.leader();
   const followers = cluster.without([leader]);
   const slow = yield* cluster.delay(0.15, followers);
@@ -36,14 +56,10 @@ function* restartLoser(cluster: ScenarioCluster, context: FullScenarioContext): 
   if (followers.length <= 3) yield* cluster.heal(cut);
   yield* cluster.heal(slow);
   yield* cluster.awaitWrite(others);
+  const wasRepeated = others.some((node) => epochOf(node) > epochOf(candidate));
   yield* cluster.heal(cut, unheard);
-  yield* cluster.rest(0.5, 0.7);
-  // A snapshot may rewrite the file that has the vote.
-  const snapshot = snapshotFaultOf(context.view);
-  if (snapshot?.isTask === true)
-    yield* context.heal(yield* context.inject({ kind: snapshot.name, target: [candidate] }, { mayBeIdle: true }));
-  yield* context.start({ kind: crashKindOf(context.view), target: [candidate] }, { forMs: DOWN_MS });
-  yield* context.awaitEnd();
+  yield* situation.awaitCatchUp(candidate, 0.5, 0.7);
+  return { candidate, wasRepeated };
 }
 
 function* restartUnheard(cluster: ScenarioCluster, context: FullScenarioContext, situation: Situation): ScenarioSteps {
