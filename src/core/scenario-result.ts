@@ -29,6 +29,8 @@ export interface ScenarioResult {
   readonly situation?: { readonly what: string; readonly isSeen: boolean; readonly lack?: string };
   /** The system did not serve again after this scenario. */
   readonly didNotRecover?: true;
+  /** Only with `didNotRecover`: a majority did not serve while the scenario waited for it. It may have served after the heal. */
+  readonly hasFailedWait?: true;
 }
 
 /** The one scenario of a run. */

@@ -258,6 +258,11 @@ export class Replicas {
     return this.#hasMissedFailover && !this.#hasFailedOver;
   }
 
+  /** False while `longMs` is only a guess, which a correct system may exceed by far. */
+  get knowsFailoverTime(): boolean {
+    return this.#isTimingDeclared || this.#hasFailedOver;
+  }
+
   get reportsLeaders(): boolean {
     return this.#reportsLeaders;
   }

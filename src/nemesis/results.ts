@@ -37,7 +37,11 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   if (aims?.only !== undefined) {
     const bestFirst = standings.toSorted((a, b) => rankStanding(b) - rankStanding(a));
     const own = bestFirst.filter(({ result }) => result.scenario === aims.only?.name);
-    return { goals: [...goalsOfOne(aims.only, own), ...situationGoals(own)], results: bestFirst.map(({ result }) => result), remarks };
+    return {
+      goals: [...goalsOfOne(aims.only, own), ...situationGoals(own, 'alone')],
+      results: bestFirst.map(({ result }) => result),
+      remarks,
+    };
   }
 
   const goals = byKind(standings, runner).flatMap((standing) => standing.goal ?? []);
@@ -45,14 +49,14 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const listed = aims === undefined ? [] : standings.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
   const wasInterrupted = runner.cases.some(({ attempts }) => attempts.some(({ result }) => result === undefined));
   return {
-    goals: [...goals, ...situationGoals(listed), ...longerOutageGoals(runner), ...leftOutGoals(runner)],
+    goals: [...goals, ...situationGoals(listed, 'among others'), ...longerOutageGoals(runner), ...leftOutGoals(runner)],
     results: [...listed.map(({ result }) => result), ...leftOutResults(runner)],
     remarks: run.hasViolation() || wasInterrupted ? remarks : [...remarks, ...moduleRemarks(listed)],
   };
 }
 
 /** They are never required: the steps have run, and a correct system may leave no room for the situation. */
-function situationGoals(standings: readonly CaseStanding[]): Goal[] {
+function situationGoals(standings: readonly CaseStanding[], played: 'alone' | 'among others'): Goal[] {
   const names = new Set(standings.map(({ result }) => result.scenario));
   return [...names].flatMap((name) => {
     const situations = standings.flatMap(({ result }) => (result.scenario === name ? (result.situation ?? []) : []));
@@ -63,7 +67,9 @@ function situationGoals(standings: readonly CaseStanding[]): Goal[] {
       what: `in the scenario ${name}, ${situation.what}`,
       test: testOfSituation(name),
       lack: `the steps of ${name} ran, but ${situation.lack}`,
-      advice: `Raise the rate or the number of clients, or repeat it with --scenario ${name}`,
+      ...(played === 'alone'
+        ? { advice: `In ${name}, ${situation.lack}. A higher rate or more clients may help`, hasRemedy: true as const }
+        : { advice: `Raise the rate or the number of clients, or repeat it with --scenario ${name}` }),
       required: false,
       isShared: true,
     } as const;

@@ -292,9 +292,11 @@ export class ScenarioCase {
     const nowMs = run.activity.loadFromMs + run.elapsedMs();
     const spans = attempts.map(({ fromMs, toMs = nowMs }) => ({ fromMs: Math.floor(fromMs), toMs: Math.ceil(toMs) }));
     const last = attempts.at(-1);
-    const wasJudged = last?.result !== undefined || run.hasFailedWait?.() === true;
+    const hasFailedWait = run.hasFailedWait?.() === true;
+    const wasJudged = last?.result !== undefined || hasFailedWait;
     const didNotRecover = run.isStuck() && wasJudged && last !== undefined && last.toMs === undefined;
-    const common = { scenario: name, ...defined({ description }), spans, ...(didNotRecover && { didNotRecover }) };
+    const failure = didNotRecover && { didNotRecover, ...(hasFailedWait && { hasFailedWait }) };
+    const common = { scenario: name, ...defined({ description }), spans, ...failure };
 
     const evidence = declared === undefined ? this.#evidenceIn(attempts) : declared.evidence;
     if (typeof evidence === 'string') return { ...common, state: 'tested', detail: evidence, ...this.#situationIn(attempts) };

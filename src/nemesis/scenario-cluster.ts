@@ -64,7 +64,8 @@ export function createScenarioCluster(replicas: Replicas, { call, giveUp, unexpe
     const value = yield* script;
     if (value) return value;
     giveUp(lack);
-    if (awaited !== undefined && replicas.view.plan.phases.majorityWaitMs !== undefined) yield* demandWrites(own(awaited));
+    const isJudged = replicas.view.plan.phases.majorityWaitMs !== undefined && replicas.knowsFailoverTime;
+    if (awaited !== undefined && isJudged) yield* demandWrites(own(awaited));
     return value as Value;
   }
 

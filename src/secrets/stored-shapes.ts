@@ -395,6 +395,7 @@ const scenario: FieldsOf<ScenarioResult> = {
   spans: { fromMs: 'own', toMs: 'own' },
   situation: { what: 'data', isSeen: 'own', lack: 'data' },
   didNotRecover: 'own',
+  hasFailedWait: 'own',
 };
 
 const figures: FieldsOf<RunFigures> = {

@@ -41,8 +41,11 @@ export function describeScenarioRun(run: RunSummary): string {
   return first === undefined || situations.some(({ isSeen }) => isSeen) ? '' : describeUnseen(first);
 }
 
-/** A sentence for each scenario after which the system did not serve again. */
+/** A sentence for each scenario in or after which the system did not serve. */
 export function describeFailedScenarios({ scenarios = [] }: Pick<RunSummary, 'scenarios'>): string[] {
   const failed = scenarios.filter(({ didNotRecover }) => didNotRecover === true);
-  return failed.map(({ scenario, place }) => `the system did not recover from ${scenario}${place === undefined ? '' : ` at ${place}`}`);
+  return failed.map(({ scenario, place, hasFailedWait }) => {
+    const name = place === undefined ? scenario : `${scenario} at ${place}`;
+    return hasFailedWait === true ? `a connected majority served no write in ${name}` : `the system did not recover from ${name}`;
+  });
 }

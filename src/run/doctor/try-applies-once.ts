@@ -47,7 +47,7 @@ async function repeatWrite(trial: Trial): Promise<TriedStep> {
   const writes = visible !== undefined && visible.f in plan.workload.mix ? drawWrites(trial, visible.f) : undefined;
   if (visible === undefined || writes === undefined) {
     return notTried(
-      `It needs \`append\` of the workload kv, or \`add\` of counter, where a read shows a repeat. The workload was ${workload.name}.`,
+      `It needs \`append\` of the workload kv, or \`add\` of counter, where a read shows a repeat. The workload was ${workload.name}; choose another with --workload.`,
     );
   }
 

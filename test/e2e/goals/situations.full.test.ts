@@ -16,6 +16,7 @@ async function runAlone(name: string, ...options: string[]) {
 function expectUnseen({ code, stdout, result }: Awaited<ReturnType<typeof runAlone>>, name: string, lack: RegExp): void {
   expect(result).toMatchObject({ state: 'tested', situation: { isSeen: false, lack: expect.stringMatching(lack) } });
   expect(stdout).toMatch(new RegExp(`not tested +the situation of ${name}`));
+  expect(stdout).toContain(`In ${name}, ${result?.situation?.lack}.`);
   expect(code).toBe(0);
 }
 
@@ -141,9 +142,11 @@ describe('a connected majority that elects nobody', () => {
   const options = ['--bug', 'longer-log-never-votes', '--checkers', 'linearizability'];
 
   it('is a violation in its scenario, although the healed cluster recovers', async () => {
-    const { code, verdict, result } = await runAlone('stale-leader-returns', '--nodes', '3', ...options);
+    const { code, verdict, result, stdout } = await runAlone('stale-leader-returns', '--nodes', '3', ...options);
     expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'core-stuck', scenarios: [{ name: 'stale-leader-returns' }] }]);
-    expect(result).toMatchObject({ didNotRecover: true });
+    expect(result).toMatchObject({ didNotRecover: true, hasFailedWait: true });
+    expect(stdout).toContain('a connected majority served no write in stale-leader-returns');
+    expect(stdout).not.toContain('did not recover');
     expect(code).toBe(1);
   });
 
@@ -158,5 +161,41 @@ describe('a connected majority that elects nobody', () => {
     expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'core-stuck', knownReason: 'planted' }]);
     expect(result?.spans.length).toBeGreaterThan(1);
     expect(verdict.outcome).not.toBe('violation');
+  });
+});
+
+describe('a correct system whose first failover takes longer than the run waits', () => {
+  const raft = new URL('../../../dist/nodes/raft/system.js', import.meta.url);
+
+  function runSlow(name: string, timing: string) {
+    const module = `import { raft } from '${raft}';\nexport default { ...raft, name: 'slow', timing: ${timing} };`;
+    const suite = {
+      name,
+      edition: 2,
+      system: `./${name}.mjs`,
+      nodes: 3,
+      workload: 'kv',
+      rate: 10,
+      config: { electionTimeoutMs: [60_000, 70_000] },
+      readyTimeout: '3m',
+      convergence: '5s',
+      nemesis: { scenarios: ['deposed-leader'] },
+    };
+    writeFileSync(join(systems.folder, `${name}.mjs`), module);
+    writeFileSync(join(systems.folder, `${name}.yaml`), JSON.stringify(suite));
+    return runAlone('deposed-leader', `${name}.yaml`);
+  }
+
+  it('is undecided if it declares no timing', async () => {
+    const { code, verdict, stdout } = await runSlow('untimed', 'undefined');
+    expect(verdict.results['liveness']?.findings).toEqual([]);
+    expect(stdout).toContain('`timing`');
+    expect(code).toBe(2);
+  });
+
+  it('is a violation if it declares a quick failover', async () => {
+    const { code, result } = await runSlow('timed', '() => ({ roundMs: 100, failoverMs: [500, 1000] })');
+    expect(result).toMatchObject({ hasFailedWait: true });
+    expect(code).toBe(1);
   });
 });

@@ -108,7 +108,7 @@ function Results({ results, hasFinding, jump }: ResultsProps): VNode {
 }
 
 function Result({ result, hasFinding, jump }: Omit<ResultsProps, 'results'> & { readonly result: ScenarioResult }): VNode {
-  const { place, detail, advice, spans, didNotRecover, situation } = result;
+  const { place, detail, advice, spans, didNotRecover, hasFailedWait, situation } = result;
   // The system fails in the last repetition.
   const shown = spans.slice(-TIMES_SHOWN_MAX);
   return (
@@ -117,7 +117,7 @@ function Result({ result, hasFinding, jump }: Omit<ResultsProps, 'results'> & { 
       <div>
         {place === undefined ? null : <b>{readable(place)}: </b>}
         {hasFinding(result) ? 'it ran at the time of finding 1; ' : ''}
-        {didNotRecover === true ? 'the system did not recover; ' : ''}
+        {didNotRecover === true && hasFailedWait !== true ? 'the system did not recover; ' : ''}
         <Prose text={detail} />
         {situation?.isSeen === false ? (
           <div class="reason">
