@@ -45,6 +45,7 @@ export const snapshotCatchUp: FullScenario<ServiceView> = {
   *run(service, context) {
     const cluster = yield* context.cluster(service);
     const situation = new Situation(context, cluster);
+    if (situation.isSought && context.view.isAlone) yield* returnWithLongerLog(cluster, context, situation);
     const node = cluster.leader();
     const latecomers = cluster.minorityWith(node).slice(1, 2);
     yield* cluster.partition(latecomers);
@@ -161,6 +162,24 @@ interface Absence {
   readonly node: NodeId;
   readonly cut: readonly string[];
   readonly snapshotCount: number;
+}
+
+/**
+ * After a long absence, the snapshot covers the whole log of the old leader. So it first returns after a brief one, when its unreplicated
+ * writes reach beyond the snapshot. A store that keeps some entries behind a snapshot may not need to send one then.
+ */
+function* returnWithLongerLog(cluster: ScenarioCluster, context: FullScenarioContext, situation: Situation): ScenarioSteps {
+  const fault = snapshotFaultOf(context.view);
+  if (fault === undefined) return;
+  const node = cluster.leader();
+  const others = cluster.without([node]);
+  const cut = yield* cluster.partition([node]);
+  yield* cluster.awaitSuccessor(others);
+  yield* compact(fault, others, cluster, context, situation);
+  yield* resetLinks(node, others, context);
+  yield* cluster.heal(cut);
+  yield* situation.awaitCatchUp(node, 1, 1.2);
+  yield* cluster.awaitWrite();
 }
 
 /** Partitions the node, and has the others drop the entries that it misses. The nodes `away` are partitioned already. */
