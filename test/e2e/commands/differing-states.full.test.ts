@@ -10,7 +10,9 @@ import { makeFolder, runBuilt } from '../support/test-cli.ts';
 const folder = makeFolder();
 afterAll(() => folder.remove());
 
-const args = ['run', '--world', 'simulated', '--bug', 'snapshot-without-sessions', '--scenario', 'snapshot-catch-up', '--seed', '1'];
+// In edition 2, every node is asked for snapshots throughout.
+const scenario = ['--scenario', 'snapshot-catch-up', '--edition', '1'];
+const args = ['run', '--world', 'simulated', '--bug', 'snapshot-without-sessions', ...scenario, '--seed', '1'];
 
 function findingIn({ results }: RunVerdict): Finding {
   return results['raft-safety']?.findings.find(({ differing }) => differing !== undefined) as Finding;

@@ -104,8 +104,8 @@ it('says that a pass has missed the planted bug', async () => {
 });
 
 it('repeats a failover scenario for longer than its default, also from a plan', async () => {
-  const run = await cli('run', '--bug', 'half-is-enough', '--checkers', 'linearizability', '--world', 'simulated', '--seed', '7');
-  expect(commandIn(run, 'run alone')).toMatch(/--seed 7 --scenario deposed-leader --time-limit 40s$/);
+  const run = await cli('run', '--bug', 'half-is-enough', '--checkers', 'linearizability', '--world', 'simulated', '--seed', '8');
+  expect(commandIn(run, 'run alone')).toMatch(/--seed 8 --scenario deposed-leader --time-limit 40s$/);
   const alone = await cli('run', 'results/latest/plan.json', '--scenario', 'deposed-leader', '--time-limit', '3s');
   expect(commandIn(alone, 'again')).toMatch(/plan\.json --scenario deposed-leader --time-limit 3s$/);
   expect(latestPlan().phases.safetyMs).toBe(3000);

@@ -59,15 +59,23 @@ it('lagging-voter shows clients a vote and an entry that a follower had not sync
   expect(await once('lagging-voter', ...options, '--bug', 'ack-before-fsync')).toMatchObject({ code: 1 });
 });
 
-it('lagging-voter lets the new leader return while a restarted voter still has time to become ready', async () => {
-  const hangsOnce = 'simulate: (launch) => Object.assign(raft.simulate(launch), launch.boot === 2 && { start() {} })';
-  const { verdict, plan } = await once('lagging-voter', '--system', raftWith('hangs-once', hangsOnce), '--nodes', '3', '--rate', '20');
-  const crashIndex = verdict.faults.findIndex(({ kind }) => kind === 'power-cut');
-  const [crash, newLeaderCut] = verdict.faults.slice(crashIndex);
-  expect(newLeaderCut).toMatchObject({ kind: 'partition' });
-  expect(newLeaderCut?.endedAtMs).toBeLessThan((crash?.beganAtMs ?? 0) + plan.phases.readyTimeoutMs);
-  expect(verdict.outcome).toBe('inconclusive');
-});
+// Edition 2 starts the late voter again, so the next attempt runs to its end.
+it.each([
+  ['1', 'inconclusive'],
+  ['2', 'pass'],
+])(
+  'lagging-voter lets the new leader return while a restarted voter still has time to become ready (edition %s)',
+  async (edition, outcome) => {
+    const hangsOnce = 'simulate: (launch) => Object.assign(raft.simulate(launch), launch.boot === 2 && { start() {} })';
+    const options = ['--nodes', '3', '--rate', '20', '--edition', edition];
+    const { verdict, plan } = await once('lagging-voter', '--system', raftWith('hangs-once', hangsOnce), ...options);
+    const crashIndex = verdict.faults.findIndex(({ kind }) => kind === 'power-cut');
+    const [crash, newLeaderCut] = verdict.faults.slice(crashIndex);
+    expect(newLeaderCut).toMatchObject({ kind: 'partition' });
+    expect(newLeaderCut?.endedAtMs).toBeLessThan((crash?.beganAtMs ?? 0) + plan.phases.readyTimeoutMs);
+    expect(verdict.outcome).toBe(outcome);
+  },
+);
 
 it('unsynced-ack shows the clients of one node a write that was not synced', async () => {
   const options = ['--nodes', '1', '--checkers', 'linearizability'];

@@ -6,13 +6,18 @@ it.each([
   ['leader-read-unconfirmed', 'linearizability'],
   ['answer-by-index', 'linearizability'],
   ['read-before-first-commit', 'linearizability'],
-  ['log-not-compared', 'linearizability'],
   ['pre-votes-counted', 'raft-safety'],
   ['unknown-reported-as-failed', 'linearizability'],
   ['refusal-counted-as-match', 'liveness'],
 ])('finds %s by %s', async (bug, checker) => {
   const { verdict } = await simulate([bug], 1);
   expect(verdict.results[checker]?.verdict).toBe('invalid');
+});
+
+// With seed 1, this bug leaves a node stuck before it loses a write, and that finding ends the faults.
+it('finds log-not-compared by linearizability', async () => {
+  const { verdict } = await simulate(['log-not-compared'], 2);
+  expect(verdict.results['linearizability']?.verdict).toBe('invalid');
 });
 
 // These also need the right node to win an election.

@@ -26,7 +26,7 @@ it('empties a removed member that has exited, and starts it with the settings fo
 });
 
 it('resets the connections of a node that must need a snapshot, before its partition heals', async () => {
-  const { verdict } = await systems.simulate(
+  const { verdict, plan } = await systems.simulate(
     systems.roster('none', 'durable: true,'),
     '--scenario',
     'snapshot-restart',
@@ -35,7 +35,8 @@ it('resets the connections of a node that must need a snapshot, before its parti
     '--rate',
     '10',
   );
-  const [partition, snapshot, reset] = verdict.faults;
+  const throughout = plan.faults.filter(({ everyMs }) => everyMs !== undefined).map(({ id }) => id);
+  const [partition, snapshot, reset] = verdict.faults.filter(({ id }) => !throughout.includes(id));
   expect([partition, snapshot, reset]).toMatchObject([{ kind: 'partition' }, { kind: 'snapshot' }, { kind: 'reset' }]);
   expect(reset?.target).toContain(`n1 -> ${partition?.target[0]}`);
   expect(reset?.endedAtMs).toBeLessThanOrEqual(partition?.endedAtMs ?? 0);

@@ -26,6 +26,8 @@ export default {
   ...raft,
   name: 'deaf-after-restart',
   defaultWorkload: 'kv',
+  // The scenarios for these faults would restart n2 first.
+  faults: {},
   scenarios: [scenario('before', 'pause', 'n3'), scenario('restart', 'kill', 'n2'), scenario('after', 'pause', 'n2')],
   simulate(launch) {
     if (launch.node !== 'n2' || launch.boot === 1) return raft.simulate(launch);
