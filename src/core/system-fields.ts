@@ -189,7 +189,7 @@ export interface ServiceProbes {
   readonly comparesAll?: boolean;
   /**
    * Whether its nodes may differ until the next write, like a Raft whose new leader appends no no-op entry. Each check that finds them apart,
-   * also that of the majority phase, then sends writes of the workload while it waits. Not in an application. Default: they must agree without one.
+   * also that of the majority phase, then sends writes of the workload while it waits. Not with `actions`. Default: they must agree without one.
    */
   readonly convergesAfterWrite?: boolean;
   /** Describes a status in a few words for findings: `n1 follows n2 in term 3, applied 0 of 82`. */

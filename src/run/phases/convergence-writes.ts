@@ -11,6 +11,7 @@ import {
   otherKeys,
   type Plan,
   type ResolvedSystem,
+  servicePlanOf,
   type Workload,
 } from '../../core/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
@@ -43,14 +44,13 @@ export class ConvergenceWrites {
     this.#options = options;
   }
 
-  /** The writes of an application are actions, which need not reach the service whose nodes differ. */
+  /** Actions need not reach the service whose nodes differ. */
   get arePossible(): boolean {
-    const { system, workload } = this.#options.plan;
-    return system.services === undefined && workload.invariants === undefined;
+    return this.#options.plan.workload.invariants === undefined;
   }
 
   get areDeclared(): boolean {
-    return this.arePossible && this.#options.system.services[0].probes.convergesAfterWrite === true;
+    return this.arePossible && this.#options.system.services.some(({ probes }) => probes.convergesAfterWrite === true);
   }
 
   /**
@@ -74,8 +74,9 @@ export class ConvergenceWrites {
     };
   }
 
-  /** Tries one write. Each attempt begins at another of these nodes. */
-  attempt(nodes: readonly NodeId[], isOver: () => boolean, done: (hasSucceeded: boolean) => void): void {
+  /** Tries one write. Each attempt begins at another of those nodes that take clients. */
+  attempt(among: readonly NodeId[], isOver: () => boolean, done: (hasSucceeded: boolean) => void): void {
+    const nodes = among.filter((node) => servicePlanOf(this.#options.plan.system, node)?.takesClients !== false);
     const node = nodes[this.#attemptCount % nodes.length];
     this.#attemptCount += 1;
     const thread = node === undefined ? undefined : this.#threadFor(node);

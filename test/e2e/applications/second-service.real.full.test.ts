@@ -186,6 +186,22 @@ describe('in simulation', () => {
       expect(await liveness('comparesAll: true')).toMatchObject({ verdict: 'unknown' }),
     );
 
+    itCovers('convergesAfterWrite', 'has writes sent to its nodes while the check waits', async () => {
+      const client = `client: ({ clock }) => ({
+        attempt: (_n, { f }, _i, done) => void clock.timer(1, () => done({ type: 'ok', value: f === 'read' ? null : undefined })), abandon() {}, close() {} })`;
+      const writtenNodes = async (more: string) => {
+        const b = `replicas: 2, status: '/', converged: ['node'], ${client}, ${more}`;
+        const run = await simulate(b, { top: '', suite: { ...suite, edition: 1, workload: 'register' } });
+        const lines = run.read('history.jsonl').trimEnd().split('\n');
+        const events = lines.map((line) => JSON.parse(line));
+        const phaseAt = (name: string) => events.findIndex(({ f, value }) => f === 'phase' && value.name === name);
+        const waiting = events.slice(phaseAt('convergence'), phaseAt('final-reads'));
+        return new Set(waiting.filter(({ type, f }) => type === 'invoke' && f !== 'read').map(({ node }) => node));
+      };
+      expect(await writtenNodes('')).toEqual(new Set());
+      expect(await writtenNodes('convergesAfterWrite: true')).toEqual(new Set(['b-1', 'b-2']));
+    });
+
     itCovers('backlog', 'extends the wait while it falls', async () => {
       const waitedMs = async (more: string) => (await apart(more)).verdict.durationMs;
       expect(await waitedMs('backlog: () => (calls++ === 0 ? 2 : 1)')).toBeGreaterThan((await waitedMs('')) + 500);
