@@ -93,7 +93,8 @@ it.each([
 
 it('snapshot-catch-up keeps a second node of five away until the leader has been replaced again', async () => {
   const { verdict } = await once('snapshot-catch-up', '--nodes', '5');
-  const [latecomer, laggard, successor] = verdict.faults.filter(({ kind }) => kind === 'partition');
+  // The first partition is the brief absence.
+  const [, latecomer, laggard, successor] = verdict.faults.filter(({ kind }) => kind === 'partition');
   expect(latecomer?.target).not.toEqual(laggard?.target);
   expect(laggard?.endedAtMs).toBeLessThan(successor?.beganAtMs ?? 0);
   expect(latecomer?.endedAtMs).toBeGreaterThan(successor?.beganAtMs ?? Infinity);
