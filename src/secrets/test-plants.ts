@@ -1,7 +1,7 @@
 /** Secrets for tests to plant, with the names and the notations that programs give them. */
 import fc from 'fast-check';
 
-/** No other text of a run begins like these. */
+/** No word of a run begins like these. */
 export const tokens: fc.Arbitrary<string> = fc.stringMatching(/^[A-Za-z0-9]{6,20}$/).map((rest) => `zq7${rest}`);
 
 const words = [['password'], ['db', 'pass'], ['db', 'pw'], ['client', 'secret'], ['api', 'key'], ['access', 'token'], ['broker', 'creds']];

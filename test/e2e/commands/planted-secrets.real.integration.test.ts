@@ -81,6 +81,12 @@ invariants:
 `;
 }
 
+/** Matches the start of each planted token, with the text before it. The prefix alone also occurs in base64 by chance. */
+function anyTokenOf(planting: Planting): RegExp {
+  const starts = JSON.stringify(planting).match(/zq7\w{6}/g) ?? [];
+  return new RegExp(`.{0,60}(${starts.join('|')})`, 'g');
+}
+
 it('no planted secret is in a bundle, which still runs', async () => {
   const exportAndRun = async (planting: Planting): Promise<void> => {
     const sender = makeFolder();
@@ -97,7 +103,7 @@ it('no planted secret is in a bundle, which still runs', async () => {
     expect(named.filter(({ token }) => stories.includes(token))).toEqual([]);
 
     expect(await runCli(sender.path, 'report', '--export', 'bundle', '--output', bundle)).toMatchObject({ code: 0 });
-    expect(contentOf(bundle).match(/.{0,60}zq7\w{6,20}\b/g)).toBeNull();
+    expect(contentOf(bundle).match(anyTokenOf(planting))).toBeNull();
     expect(readFileSync(join(bundle, 'calls.json'), 'utf8')).toMatch(/is left out: .*\{\\"note\\":/s);
     expect(readFileSync(join(bundle, 'ISSUE.md'), 'utf8')).toMatch(/leaves out \d+ message bodies/);
     writePrograms(bundle, planting);
