@@ -1,5 +1,5 @@
 /** What each reason means, and what a user changes to get a scenario that it leaves out. */
-import { type Agenda, editionOf, formatDuration, type LeftOutReason, newestEdition, type Plan } from '../core/index.ts';
+import { type Agenda, capitalize, editionOf, formatDuration, type LeftOutReason, newestEdition, type Plan } from '../core/index.ts';
 import { fullRunMs } from './choose.ts';
 
 /** Only the world `namespaces` can drop the packets of a connection. */
@@ -36,17 +36,16 @@ export function describeReasons(reasons: readonly LeftOutReason[]): string {
 
 /** Each way that it names selects a scenario that is left out for these reasons. `--scenario all` also works for a stored plan. */
 export function adviceFor(reasons: readonly LeftOutReason[], agenda: Agenda, plan: Plan): string {
-  const goal = agenda.checksRecovery ? 'For the other scenarios' : 'For the scenarios';
   const has = (reason: LeftOutReason): boolean => reasons.includes(reason);
   if (has('no-failover')) return 'If a majority of three or more nodes serves alone, declare `whoServes: majority`';
   const [option] = reasons.flatMap((reason) => contradictingOptions[reason] ?? []);
-  const [what, options] = has('on-request') ? ['For silent connections', SILENT_OPTIONS] : [goal, '--scenario all'];
-  if (option !== undefined) return `${what}, run the system or suite with ${options}, and without any ${option}`;
-  if (has('on-request')) return `${what}, use ${options}`;
+  const options = has('on-request') ? SILENT_OPTIONS : '--scenario all';
+  if (option !== undefined) return `Run the system or suite with ${options}, and without any ${option}`;
+  if (has('on-request')) return `Use ${options}`;
   if (has('no-partition') && reasons.length === 1) return adviceForPartitions(agenda);
-  if (!reasons.every((reason) => settings.includes(reason))) return `${goal}, use --scenario all`;
+  if (!reasons.every((reason) => settings.includes(reason))) return 'Use --scenario all';
   const changes = settingsInTheWay(agenda).map((reason) => changeFor(reason, plan));
-  return `${goal}, ${listOf(changes)}, or use --scenario all`;
+  return `${capitalize(listOf(changes))}, or use --scenario all`;
 }
 
 /** Those of all scenarios together, so that a pass needs only one line for them. */
@@ -66,7 +65,7 @@ function changeFor(reason: LeftOutReason, plan: Plan): string {
 function adviceForPartitions({ hasDefaultFaults }: Agenda): string {
   return hasDefaultFaults
     ? 'If the system survives partitions, let `tolerates` and `defaultFaults` allow them'
-    : 'For the failover scenarios, add partition to the faults';
+    : 'Add partition to the faults';
 }
 
 function listOf(parts: readonly string[]): string {

@@ -26,6 +26,10 @@ export interface RunFigures {
     /** Latency of the operations that ended `ok` and were not outside faults (99 % quantile, nearest rank); null if there are none. */
     readonly p99Ms: Ms | null;
   };
+  /** `okCount` by the length of the load. Absent in runs of earlier releases, like `p50Ms`. */
+  readonly okPerSecond?: number;
+  /** The median of the latencies that `p99Ms` is of. */
+  readonly p50Ms?: Ms | null;
   /** Latency of the operations that ended `ok` outside faults (99 % quantile, nearest rank); null if there are none. */
   readonly p99Ms: Ms | null;
   /** The same of all operations that ended `ok`, for baselines of format 1. Absent in runs of earlier releases. */

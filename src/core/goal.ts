@@ -1,5 +1,4 @@
 /** What a run must show to earn a pass. A run is inconclusive if one of its required goals has no evidence. */
-import { addTo } from './collections.ts';
 
 export interface Goal {
   /**
@@ -19,7 +18,7 @@ export interface Goal {
   readonly lack?: string;
   /** What the user can change to meet it. */
   readonly advice: string;
-  /** A pass prints the advice too, because one line of the module would close this gap. */
+  /** One option, or one line of the module, would close this gap. A pass lists such gaps first. */
   readonly hasRemedy?: true;
   /** It has no place, but the runs of a campaign can still meet it for each other. */
   readonly isShared?: true;
@@ -50,12 +49,6 @@ export function openGoals(goals: readonly Goal[] = []): Goal[] {
   return goals.filter((goal) => goal.required && !isMet(goal));
 }
 
-/** What a pass advises for the goals that it leaves open. */
-export function remediesOf(goals: readonly Goal[] = []): string[] {
-  const open = goals.filter((goal) => goal.hasRemedy === true && !isMet(goal));
-  return [...new Set(open.map(({ advice }) => advice))];
-}
-
 export function placeOfLink(from: string, to: string): string {
   return `${from} > ${to}`;
 }
@@ -64,55 +57,7 @@ export function isLinkPlace(place: string): boolean {
   return place.includes(' > ');
 }
 
-const FAULT_PREFIX = 'the fault ';
-const SCENARIO_PREFIX = 'the scenario ';
-const SITUATION_PREFIX = 'the situation of ';
-
-/** The `test` of scenarios that concern the whole run. */
-export function testOfScenarios(names: readonly string[]): string {
-  return phraseOf(SCENARIO_PREFIX, names);
-}
-
-/** The `test` of a scenario whose steps may have run without causing what they are for. */
-export function testOfSituation(scenario: string): string {
-  return phraseOf(SITUATION_PREFIX, [scenario]);
-}
-
-/** `kills, pauses of api, db; the link web > db`. Undefined if every goal is met. */
-export function describeUntested(goals: readonly Goal[] = []): string | undefined {
-  const unmet = goals.filter((goal) => !isMet(goal));
-  const isUnaffectedLink = (place: string): boolean => isLinkPlace(place) && !goals.some((goal) => goal.place === place && isMet(goal));
-  const links = new Set<string>();
-  const placesOfTest = new Map<string, string[]>();
-  for (const { test, place } of unmet) {
-    if (place === undefined) continue;
-    if (isUnaffectedLink(place)) links.add(place);
-    else addTo(placesOfTest, test, place);
-  }
-  const testsAtPlaces = new Map<string, string[]>();
-  for (const [test, places] of placesOfTest) addTo(testsAtPlaces, [...new Set(places)].join(', '), test);
-  const hasOwnLink = links.delete(placeOfLink('node', 'node'));
-  const ofRun = [...new Set(unmet.flatMap(({ test, place }) => (place === undefined ? [test] : [])))];
-  const parts = [
-    ...[...testsAtPlaces].map(([places, tests]) => `${withNamesJoined(tests).join(', ')} of ${places}`),
-    ...(hasOwnLink ? ['resets between nodes'] : []),
-    ...(links.size === 0 ? [] : [`the ${links.size === 1 ? 'link' : 'links'} ${[...links].join(', ')}`]),
-    ...withNamesJoined(ofRun),
-  ];
-  return parts.length === 0 ? undefined : [...new Set(parts)].join('; ');
-}
-
-/** The faults of the system among these tests become one phrase, and so do the situations and the scenarios. These come last. */
-function withNamesJoined(tests: readonly string[]): string[] {
-  const prefixes = [FAULT_PREFIX, SITUATION_PREFIX, SCENARIO_PREFIX];
-  const phrases = prefixes.flatMap((prefix) => {
-    const names = tests.filter((test) => test.startsWith(prefix)).map((test) => test.slice(prefix.length));
-    return names.length === 0 ? [] : phraseOf(prefix, names);
-  });
-  return [...tests.filter((test) => !prefixes.some((prefix) => test.startsWith(prefix))), ...phrases];
-}
-
-function phraseOf(prefix: string, names: readonly string[]): string {
-  const noun = names.length === 1 ? prefix : prefix.replace(/^the \w+/, '$&s');
-  return `${noun}${names.join(', ')}`;
+/** A place for people: `the link from api to db` for a link, and otherwise its name. */
+export function describePlace(place: string): string {
+  return place.replace(/(\S+) > (\S+)/, 'the link from $1 to $2');
 }

@@ -85,5 +85,6 @@ export * from './time.ts';
 export * from './trace.ts';
 export * from './trace-session.ts';
 export * from './transaction.ts';
+export * from './untested.ts';
 export * from './workload.ts';
 export * from './worlds.ts';

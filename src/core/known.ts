@@ -30,6 +30,11 @@ export interface DistinctFinding extends FindingClass {
   readonly mayHide?: string;
   /** A crash of the same run can explain each of them. */
   readonly mayFollowCrash?: true;
+  /**
+   * Findings with the same number are told together: the first of them, and its possible consequences. Absent for a known finding, in
+   * the findings of a campaign, and in runs of earlier releases.
+   */
+  readonly group?: number;
 }
 
 /** All findings of one class in a campaign. */

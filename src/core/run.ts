@@ -8,6 +8,7 @@ import type { Goal } from './goal.ts';
 import type { CampaignFinding, DistinctFinding, KnownFinding } from './known.ts';
 import type { ScenarioResult, ScenarioSelection } from './scenario-result.ts';
 import type { Ms } from './time.ts';
+import type { Untested } from './untested.ts';
 import type { WorldName } from './worlds.ts';
 
 /** One run in the JSON document of `run`, `sim`, `check` of a run folder, and `merge`. */
@@ -153,6 +154,8 @@ export interface CampaignSummary {
   readonly unmatched?: readonly KnownFinding[];
   /** For a pass: what no run has tested. */
   readonly notTested?: string;
+  /** The same by remedy. Absent in campaigns of earlier releases. */
+  readonly untested?: readonly Untested[];
   /** The longest downtime of all runs that have figures, without entries that expect a violation. `run` is absent if there is only one. */
   readonly downtime?: Downtime & { readonly run?: RunName };
   /** The sum over the same runs. Absent if `downtime` is. */

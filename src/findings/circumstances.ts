@@ -5,6 +5,7 @@
 import {
   type CheckerResult,
   defined,
+  describePlace,
   type Finding,
   type FindingState,
   formatDuration,
@@ -125,7 +126,7 @@ export function describeWhen({ when }: Pick<Finding, 'when'>): string | undefine
 
 /** `stale-leader-returns`, `reset-storm at api -> db or slow-replies`. Undefined if no scenario ran at the time of the finding. */
 export function nameScenarios({ scenarios = [] }: Pick<Finding, 'scenarios'>): string | undefined {
-  const names = scenarios.map(({ name, place }) => (place === undefined ? name : `${name} at ${place}`));
+  const names = scenarios.map(({ name, place }) => (place === undefined ? name : `${name} at ${describePlace(place)}`));
   const later = scenarios.at(-1)?.laterCount === undefined ? '' : ' (or a later one)';
   return names.length === 0 ? undefined : readable(names.join(' or ')) + later;
 }

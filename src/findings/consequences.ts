@@ -4,7 +4,8 @@ import { crash } from './kinds/crash.ts';
 import { askKind } from './kinds/index.ts';
 import { readAs } from './kinds/kind.ts';
 import { anomalyKindOf, blamedNode, wrongAnswerOf } from './kinds/linearizability.ts';
-import { outlineViolation } from './outline.ts';
+import { outlineFindings } from './outline.ts';
+import { isSeenByClients } from './rank.ts';
 
 /**
  * The effect of a violation on clients, in one sentence: `A client read 3 after 5 had been acknowledged.`, or that no client noticed, which
@@ -15,9 +16,9 @@ export function describeClientLoss({ results, ops }: Pick<RunVerdict, 'results' 
   const lostCount = found.filter((finding) => anomalyKindOf(finding) === 'lost-write' && !isKnown(finding)).length;
   // Each finding is about one key, which may have lost several writes.
   if (lostCount > 1) return `At least ${lostCount} acknowledged writes are gone.`;
-  const outline = outlineViolation(results);
-  if (outline === undefined) return undefined;
-  const { finding: leading } = outline.harm ?? outline.first;
+  const told = outlineFindings(results).map(({ first, harm = first }) => harm.finding);
+  const leading = told.find(isSeenByClients) ?? told[0];
+  if (leading === undefined) return undefined;
   const effect = askKind(leading, (kind, parsed) => kind.effect?.(parsed, ops));
   if (effect !== undefined) return effect;
   if (ops.ok + ops.fail + ops.info === 0) return 'Nothing is lost: no client sent a request in this run.';

@@ -39,12 +39,17 @@ export function nameOfAnomaly(finding: DescribedFinding): string | undefined {
 export function oneOfEachKind(findings: readonly Finding[]): { finding: Finding; position: number; repeats: number }[] {
   const kinds = new Map<string, { finding: Finding; position: number; repeats: number }>();
   for (const [position, finding] of findings.entries()) {
-    // Different assertions of a node share one rule, and so do different invariants, whose titles begin with their names.
-    const isNamed = finding.rule === 'assertion-failed' || finding.title?.startsWith('"') === true;
-    const name = isNamed ? finding.title?.match(/".*"/)?.[0] : nameOfAnomaly(finding);
-    getOrInsert(kinds, `${finding.rule} ${name}`, () => ({ finding, position, repeats: -1 })).repeats += 1;
+    getOrInsert(kinds, kindOf(finding), () => ({ finding, position, repeats: -1 })).repeats += 1;
   }
   return [...kinds.values()];
+}
+
+/** Equal for findings with the same rule and anomaly. */
+export function kindOf(finding: Finding): string {
+  // Different assertions of a node share one rule, and so do different invariants, whose titles begin with their names.
+  const isNamed = finding.rule === 'assertion-failed' || finding.title?.startsWith('"') === true;
+  const name = isNamed ? finding.title?.match(/".*"/)?.[0] : nameOfAnomaly(finding);
+  return `${finding.rule} ${name}`;
 }
 
 /** The problem as part of a sentence: `n2 answered a read without asking the leader`. */

@@ -15,7 +15,7 @@ export { summarySentences } from './kinds/operations.ts';
 export { parseConsistencyLevels, transactionsOf } from './kinds/transactions.ts';
 export { classOfFinding, distinctFindings, knownReasonOf, markKnown } from './known.ts';
 export { describeState, StatusLog } from './node-states.ts';
-export { describeViolation, type Outline, outlineViolation } from './outline.ts';
+export { describeViolation, type Outline, outlineFindings, outlineViolation } from './outline.ts';
 export { unseenSyncRemarks } from './power-cuts.ts';
 export { findingsInOrder, leadingFinding, orderFindings, type ReportedFinding, weightOf } from './rank.ts';
 export { withWitnessedResets } from './witnessed-resets.ts';

@@ -15,6 +15,7 @@ import {
 import { describeFinding, nameOfAnomaly } from './headline.ts';
 import { crash } from './kinds/crash.ts';
 import { readAs } from './kinds/kind.ts';
+import { outlineFindings } from './outline.ts';
 import { findingsInOrder, mayFollowCrash, type ReportedFinding } from './rank.ts';
 
 type Results = Readonly<Record<string, CheckerResult>>;
@@ -48,6 +49,7 @@ export function classOfFinding({ checker, finding }: ReportedFinding, { system }
 export function distinctFindings(results: Results, plan: Accepting): DistinctFinding[] {
   const distinct = new Map<string, DistinctFinding>();
   const withOtherCause = new Set<string>();
+  const groups = groupNumbers(results);
   for (const reported of findingsInOrder(results)) {
     const { checker, finding } = reported;
     if (results[checker]?.verdict !== 'invalid') continue;
@@ -56,10 +58,19 @@ export function distinctFindings(results: Results, plan: Accepting): DistinctFin
     getOrInsert(distinct, keyOfClass(found), () => ({
       ...found,
       headline: describeFinding(finding),
+      ...defined({ group: groups.get(finding) }),
       ...(isKnown(finding) && defined({ knownReason: finding.knownReason, mayHide: whatItHides(checker, finding) })),
     }));
   }
   return [...distinct].map(([key, found]) => (withOtherCause.has(key) ? found : { ...found, mayFollowCrash: true }));
+}
+
+function groupNumbers(results: Results): ReadonlyMap<Finding, number> {
+  const numbers = new Map<Finding, number>();
+  for (const [number, { first, harm = first, later }] of outlineFindings(results).entries()) {
+    for (const { finding } of [first, harm, ...later]) numbers.set(finding, number);
+  }
+  return numbers;
 }
 
 /** Invariants and assertions are judged one by one. Other checkers reason from a state that the finding has spoiled. */

@@ -18,7 +18,7 @@ import { lackingFaultRemarks, leftOutGoals, leftOutResults } from './left-out.ts
 import { longerOutageGoals } from './profiles/depths.ts';
 import type { RunView } from './run-view.ts';
 import type { ScenarioRunner } from './runner.ts';
-import { describeMiss, type Obstacle, rankStanding, type ScenarioCase, type Standing } from './scenario-case.ts';
+import { ADVICE_TO_RUN_ALONE, describeMiss, type Obstacle, rankStanding, type ScenarioCase, type Standing } from './scenario-case.ts';
 
 export interface ScenarioVerdict {
   readonly goals: readonly Goal[];
@@ -69,7 +69,7 @@ function situationGoals(standings: readonly CaseStanding[], played: 'alone' | 'a
       lack: `the steps of ${name} ran, but ${situation.lack}`,
       ...(played === 'alone'
         ? { advice: `In ${name}, ${situation.lack}. A higher rate or more clients may help`, hasRemedy: true as const }
-        : { advice: `Raise the rate or the number of clients, or repeat it with --scenario ${name}` }),
+        : { advice: ADVICE_TO_RUN_ALONE }),
       required: false,
       isShared: true,
     } as const;

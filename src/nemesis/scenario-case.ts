@@ -2,6 +2,7 @@
 import { adviceFor, describeReasons, isOfNewerEdition } from '../agenda/index.ts';
 import {
   defined,
+  describePlace,
   type FullScenario,
   type FullScenarioView,
   formatDuration,
@@ -27,6 +28,7 @@ import type { ViewWithAgenda } from './scenario-view.ts';
 const PLACES_MAX = 100;
 /** Evidence names at most this many faults one by one. */
 const FAULTS_NAMED_MAX = 4;
+export const ADVICE_TO_RUN_ALONE = 'Run each alone, with --scenario NAME';
 const ADVICE_WITHOUT_STATUS = 'If the nodes elect a leader, let `readStatus` return `leads` and the `epoch`';
 
 /** What keeps a scenario from running. */
@@ -236,7 +238,7 @@ export class ScenarioCase {
     const obstacle = place === undefined ? undefined : this.obstacleAt(place);
     const declared = place === undefined ? undefined : this.#declaredGoal(place);
     const isWhole = this.view.plan.system.services === undefined && name === this.view.services[0]?.name;
-    const where = isWhole ? {} : { place: describePlace(name, declared), placeName: name };
+    const where = isWhole ? {} : { place: labelOfPlace(name, declared), placeName: name };
     const result: ScenarioResult = { ...this.#resultOf(attempts, obstacle, declared), ...where };
     if (declared === undefined) {
       const usual = this.scenario.goal === undefined ? this.#usualGoal(name, result) : undefined;
@@ -258,7 +260,7 @@ export class ScenarioCase {
       if (declared === undefined) return undefined;
       const { what, test, lack, advice } = Object(declared);
       if ([what, test, lack, advice].every((text) => typeof text === 'string'))
-        return ofWorld === undefined ? declared : withoutRemedy(declared, ofWorld);
+        return withPlaceInWords(ofWorld === undefined ? declared : withoutRemedy(declared, ofWorld));
       throw this.checks.unexpected('undefined, or a goal with the texts what, test, lack and advice', declared);
     });
   }
@@ -267,13 +269,15 @@ export class ScenarioCase {
   #usualGoal(place: string, result: ScenarioResult): Goal {
     const { name } = this.scenario;
     const isOfRun = (result.place === undefined || result.state === 'not-selected') && this.registration !== undefined;
+    // A run of this scenario alone tries more often, and then gives the advice of its result.
+    const mayBeChance = isOfRun && result.state === 'not-triggered' && !this.view.isAlone && result.advice !== ADVICE_WITHOUT_STATUS;
     const text = {
       id: `${name}/${isOfRun && result.place === undefined ? 'cluster' : place}`,
-      what: `the scenario ${name}${isOfRun ? '' : ` at ${place}`} is triggered`,
+      what: `the scenario ${name}${isOfRun ? '' : ` at ${describePlace(place)}`} is triggered`,
       test: testOfScenarios([name]),
       lack: describeMiss(result),
       required: false,
-      advice: result.advice ?? 'Raise the time limit',
+      advice: mayBeChance ? ADVICE_TO_RUN_ALONE : (result.advice ?? 'Raise the time limit'),
       ...(isOfRun ? { isShared: true as const } : { place }),
       ...((result.advice === ADVICE_WITHOUT_STATUS || result.state === 'not-selected') && { hasRemedy: true as const }),
       ...this.#nameIfOfModule(),
@@ -366,6 +370,13 @@ function withoutRemedy({ hasRemedy: _, ...declared }: ScenarioGoal, advice: stri
   return { ...declared, advice };
 }
 
+function withPlaceInWords(declared: ScenarioGoal): ScenarioGoal {
+  const { place, what, lack } = declared;
+  if (typeof place !== 'string') return declared;
+  const inWords = (text: string): string => text.replaceAll(place, () => describePlace(place));
+  return { ...declared, what: inWords(what), lack: inWords(lack) };
+}
+
 export function isAt(turn: ScenarioTurn, place: ScenarioPlace): boolean {
   return turn.place === undefined || turn.place === nameOfPlace(place);
 }
@@ -375,14 +386,14 @@ export function nameOfPlace(place: ScenarioPlace): string {
 }
 
 /** The name of a place may be an id, like `kill/api`. Its goal says that in words. */
-function describePlace(name: string, declared: ScenarioGoal | undefined): string {
+function labelOfPlace(name: string, declared: ScenarioGoal | undefined): string {
   if (declared === undefined || declared.place === name) return name;
   return declared.place === undefined ? declared.test : `${declared.place} (${declared.test})`;
 }
 
 /** `the scenario split-vote was not triggered: no new leader was elected`. */
 export function describeMiss({ scenario, place, state, detail }: ScenarioResult): string {
-  const where = place === undefined ? '' : ` at ${place}`;
+  const where = place === undefined ? '' : ` at ${describePlace(place)}`;
   return `the scenario ${scenario}${where} ${state === 'not-triggered' ? 'was not triggered' : 'did not run'}: ${detail}`;
 }
 

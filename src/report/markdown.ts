@@ -29,7 +29,6 @@ import {
   plural,
   type RunState,
   readable,
-  remedyRows,
   runStates,
   stateOfRun,
   sumOfCounts,
@@ -73,7 +72,6 @@ export function renderMarkdown(document: CampaignDocument): string {
       ? []
       : [codeBlock([...(error.at === undefined ? [] : [error.at]), error.message].join('\n'))]),
     ...overviewRows(summary).flatMap(overviewSection),
-    ...remedyRows(summary).flatMap(overviewSection),
     ...(hint === undefined ? [] : [`**hint**: ${escapeMarkdown(hint)}`]),
     ...(gate === undefined ? [] : ['### Gate', gateTable(gate)]),
     ...(sometimes === undefined ? [] : ['### Sometimes assertions', escapeMarkdown(describeSometimes(sometimes))]),

@@ -40,6 +40,7 @@ const run = z.object({
 const summary = z.object({
   ...overview,
   notTested: text.optional(),
+  untested: z.array(z.object({ what: text, briefly: text, remedy: text })).optional(),
   outcome,
   runs: z.array(run),
   reasons: z.array(text).optional(),

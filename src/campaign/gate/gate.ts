@@ -12,12 +12,14 @@ import {
   isCutShort,
   isOverAllRuns,
   isSkipped,
+  listUntested,
   type Outcome,
   openGoals,
   orUndefined,
   type RunSummary,
   type RunVerdict,
   SometimesCounts,
+  type Untested,
   type WorldName,
   withGate,
   worstOutcome,
@@ -147,23 +149,27 @@ export class Gate {
   }
 
   /** What every reporter shows beside this outcome of the campaign. */
-  overview(outcome: Outcome): Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested' | 'downtime' | 'unsentCount'> {
+  overview(outcome: Outcome): Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested' | 'untested' | 'downtime' | 'unsentCount'> {
+    return { ...this.#findings.result(), ...(outcome === 'pass' && this.#untested()), ...this.#downtime.result(this.#runCount > 1) };
+  }
+
+  #untested(): Pick<CampaignSummary, 'notTested' | 'untested'> {
     const goals = this.#runCount === 1 ? this.#firstGoals : this.goals();
-    const untested = [describeUntested(goals), this.#describeUncompared(), this.#describeLeftOut()].filter((text) => text !== undefined);
-    const notTested = outcome === 'pass' && untested.length > 0 ? untested.join('; ') : undefined;
-    return { ...this.#findings.result(), ...defined({ notTested }), ...this.#downtime.result(this.#runCount > 1) };
+    const ofLimits = [...this.#uncomparedFigures(), ...this.#leftOutLimits()].map((each) => ({ ...each, briefly: each.what }));
+    const texts = [describeUntested(goals) ?? [], ofLimits.map(({ what, remedy }) => `${what} (${remedy})`)].flat();
+    return texts.length === 0 ? {} : { notTested: texts.join('; '), untested: [...listUntested(goals), ...ofLimits] };
   }
 
-  #describeUncompared(): string | undefined {
+  #uncomparedFigures(): Omit<Untested, 'briefly'>[] {
     const figures = new Set([...this.#entries.values()].flatMap(({ limits }) => limits?.uncompared() ?? []));
-    if (figures.size === 0) return undefined;
-    return `${[...figures].join(' and ')} against the baseline, which an earlier release has measured (--update-baseline renews it)`;
+    const what = `${[...figures].join(' and ')} against the baseline, which an earlier release has measured`;
+    return figures.size === 0 ? [] : [{ what, remedy: '--update-baseline renews it' }];
   }
 
-  #describeLeftOut(): string | undefined {
+  #leftOutLimits(): Omit<Untested, 'briefly'>[] {
     const leftOut = new Set([...this.#entries.values()].flatMap(({ limits }) => limits?.leftOut() ?? []));
-    if (leftOut.size === 0) return undefined;
-    return `limits that do not fit what sim drew: ${[...leftOut].join(', ')} (with --explore random, every seed counts)`;
+    const what = `limits that do not fit what sim drew: ${[...leftOut].join(', ')}`;
+    return leftOut.size === 0 ? [] : [{ what, remedy: 'With --explore random, every seed counts' }];
   }
 
   /** First "no violation", which always applies, then expected violations: if one is missing, the other entries' limits mean little. */

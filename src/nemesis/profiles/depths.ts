@@ -123,7 +123,7 @@ export function longerOutageGoals(runner: ScenarioRunner): Goal[] {
   const ofNextDepth =
     next && `For outages of ${Math.floor(next.outageMs / 1000)} s, also while idle, use --time-limit ${next.timeLimitMs / 60_000}m`;
   const hasGroup = view.agenda.groups.includes('application');
-  const ofOptions = hasGroup ? 'For longer outages, add kill and partition to the faults' : 'For longer outages, use --scenario all';
+  const ofOptions = hasGroup ? 'Add kill and partition to the faults' : 'Use --scenario all';
   const text = {
     id: 'longer-outages',
     what: 'a dependency stays away for longer',

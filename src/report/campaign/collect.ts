@@ -20,7 +20,6 @@ import {
   outcomeTitle,
   overviewRows,
   plural,
-  remedyRows,
   runStates,
   stateOfRun,
   sumOfCounts,
@@ -93,7 +92,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
 /** Lists the groups with the counts that they have below, and then the findings that no group shows. */
 function buildCampaignOverview({ summary }: CampaignDocument, groups: readonly RunGroup[]): OverviewRow[] {
   const shownClasses = new Set(groups.flatMap(classesOf));
-  const rows = [...overviewRows(summary, (finding) => shownClasses.has(keyOfClass(finding))), ...remedyRows(summary)];
+  const rows = overviewRows(summary, (finding) => shownClasses.has(keyOfClass(finding)));
   const violations = groups.filter(({ state }) => state === 'violation');
   if (violations.length < 2) return rows;
   const lines = violations.map(({ title, count }) => `${title} (in ${plural(count, 'run')})`);

@@ -8,7 +8,6 @@ import {
   isOverAllRuns,
   keyOfClass,
   type RunSummary,
-  remediesOf,
   type SometimesCount,
 } from '../../core/index.ts';
 import { groupRuns, type RunGroup, textAfterTitle } from '../campaign/index.ts';
@@ -313,10 +312,8 @@ export function testedBlocks(
   const consequences = verdict === undefined ? [] : [otherKindsBlock(verdict, options)];
   if (summary.outcome !== 'pass') return [...consequences, ...overviewBlocks(rows, options)];
   const extent = describeExtent(faults, summary.goals);
-  const remedies = remediesOf(summary.goals).map((remedy) => readable(remedy));
   return [
     block('detail', labeled('tested', extent === undefined ? [] : [brief(readable(extent), charsShown(SENTENCE_CHARS_MAX, options))])),
     ...overviewBlocks(rows, options),
-    block('detail', labeled('try', remedies)),
   ];
 }

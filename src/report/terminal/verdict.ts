@@ -6,7 +6,6 @@ import {
   isSkipped,
   openGoals,
   type RunVerdict,
-  remediesOf,
   type Verdict,
 } from '../../core/index.ts';
 import { findingsInOrder } from '../../findings/index.ts';
@@ -134,7 +133,6 @@ function goalBlocks({ outcome, goals, faults }: RunVerdict, overview: readonly B
   const extent = outcome === 'pass' ? describeExtent(faults, goals) : undefined;
   const advice =
     outcome === 'inconclusive' ? openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice)) : [];
-  if (outcome === 'pass') advice.push(...remediesOf(goals));
   const remedies = [...new Set(advice)].map((line) => readable(line));
   return [block('detail', labeled('tested', extent === undefined ? [] : [extent])), ...overview, block('detail', labeled('try', remedies))];
 }

@@ -1,5 +1,5 @@
 /** What every output says about the time without service. */
-import { type Downtime, formatCount, isSkipped, type RunFigures, type RunSummary } from '../../core/index.ts';
+import { type Downtime, describePlace, formatCount, isSkipped, type RunFigures, type RunSummary } from '../../core/index.ts';
 import { formatMs } from './outcome.ts';
 
 /** A shorter wait is the latency of a system that has served during the fault. */
@@ -15,13 +15,13 @@ export function describeDowntime(downtime: Downtime): string {
   return `${formatDowntime(downtime)}${describeOccasion(downtime)}`;
 }
 
-export function formatDowntime({ ms, isCutShort }: Downtime): string {
+export function formatDowntime({ ms, isCutShort }: Pick<Downtime, 'ms' | 'isCutShort'>): string {
   return `${isCutShort === true ? 'at least ' : ''}${formatMs(ms)}`;
 }
 
 /** What ran at the time of the downtime, with a space before it. Empty if nothing did. An outage can outlast its fault. */
 export function describeOccasion({ scenario, place, fault }: Downtime): string {
-  if (scenario !== undefined) return ` in ${scenario}${place === undefined ? '' : ` at ${place}`}`;
+  if (scenario !== undefined) return ` in ${scenario}${place === undefined ? '' : ` at ${describePlace(place)}`}`;
   return fault === undefined ? '' : ` around ${fault.id} (${fault.kind})`;
 }
 

@@ -4,17 +4,20 @@ import {
   type CampaignSummary,
   type DistinctFinding,
   defined,
-  describeUntested,
   type FindingClass,
   findingClassFields,
+  formatCount,
   isKnown,
   type KnownFinding,
+  listUntested,
   plural,
+  type RunFigures,
   type RunSummary,
-  remediesOf,
+  type Untested,
 } from '../../core/index.ts';
 import { nameRun } from './campaign.ts';
 import { describeDowntime, describeExcused, describeUnsent } from './downtime.ts';
+import { formatMs } from './outcome.ts';
 
 type Listed = DistinctFinding & Partial<CampaignFinding>;
 
@@ -22,6 +25,8 @@ type Listed = DistinctFinding & Partial<CampaignFinding>;
 export interface Overview {
   readonly findings?: readonly Listed[] | undefined;
   readonly unmatched?: readonly KnownFinding[] | undefined;
+  readonly untested?: readonly Untested[] | undefined;
+  /** Campaigns of earlier releases have only this text in place of `untested`. */
   readonly notTested?: string | undefined;
   readonly downtime?: CampaignSummary['downtime'] | undefined;
   readonly unsentCount?: number | undefined;
@@ -30,13 +35,15 @@ export interface Overview {
 export interface OverviewRow {
   readonly label: string;
   readonly lines: readonly string[];
+  /** For an output with little room, if that has less than `lines`. */
+  readonly briefly?: readonly string[];
 }
 
 export function overviewOfRun({ outcome, findings, unmatched, goals, expected, expectsOther, figures }: RunSummary): Overview {
   return {
     findings: findings?.map((finding) => ({ ...finding, ...defined({ expected, expectsOther }) })),
     unmatched,
-    notTested: outcome === 'pass' ? describeUntested(goals) : undefined,
+    untested: outcome === 'pass' ? listUntested(goals) : undefined,
     downtime: figures?.downtime ?? undefined,
     unsentCount: figures?.unsentCount,
   };
@@ -44,7 +51,8 @@ export function overviewOfRun({ outcome, findings, unmatched, goals, expected, e
 
 /** Only the rows that have a line. `isShown`: whether the output has this finding already. */
 export function overviewRows(overview: Overview, isShown: (finding: Listed) => boolean = () => false): OverviewRow[] {
-  const { findings = [], unmatched = [], notTested } = overview;
+  const { findings = [], unmatched = [] } = overview;
+  const downtime = downtimeLines(overview);
   const failing = findings.filter((finding) => !isKnown(finding) && finding.expected !== true);
   const known = findings.filter(isKnown);
   const rows: OverviewRow[] = [
@@ -54,8 +62,8 @@ export function overviewRows(overview: Overview, isShown: (finding: Listed) => b
     { label: 'may hide', lines: [...new Set(known.flatMap(({ mayHide }) => mayHide ?? []))] },
     { label: 'expected', lines: findings.filter(({ expected }) => expected === true).map(describe) },
     { label: 'not seen', lines: unmatched.map((entry) => `the known finding { ${formatFields(entry)} }`) },
-    { label: 'downtime', lines: downtimeLines(overview) },
-    { label: 'not tested', lines: notTested === undefined ? [] : [notTested] },
+    { label: 'downtime', lines: downtime, briefly: downtime.slice(0, 1) },
+    untestedRow(overview),
   ];
   return rows.filter(({ lines }) => lines.length > 0);
 }
@@ -68,10 +76,32 @@ function downtimeLines({ downtime, unsentCount = 0 }: Overview): string[] {
   return [longest, describeExcused(downtime), ofAllRuns].filter((line) => line !== undefined);
 }
 
-/** How to test what a pass leaves open, if it has such advice. A campaign of one run has only the goals of that run. */
-export function remedyRows({ outcome, goals, runs }: Pick<CampaignSummary, 'outcome' | 'goals' | 'runs'>): OverviewRow[] {
-  const lines = outcome === 'pass' ? remediesOf(runs.length === 1 ? runs[0]?.goals : goals) : [];
-  return lines.length === 0 ? [] : [{ label: 'try', lines }];
+/** A line for each remedy. */
+function untestedRow({ untested, notTested }: Overview): OverviewRow {
+  const label = 'not tested';
+  if (untested === undefined) return { label, lines: notTested === undefined ? [] : [notTested] };
+  const withRemedy = (what: string, remedy: string): string => (remedy === '' ? what : `${what}. ${remedy}`);
+  return {
+    label,
+    lines: untested.map(({ what, remedy }) => withRemedy(what, remedy)),
+    briefly: untested.map(({ briefly, remedy }) => withRemedy(briefly, remedy)),
+  };
+}
+
+/** `5,596 ok (136 a second), 601 refused, 69 unknown; between faults p50 4 ms, p99 21 ms`. */
+export function describeLoadFigures({ ops, figures, faults }: Pick<RunSummary, 'ops' | 'figures' | 'faults'>): string {
+  const { okPerSecond } = figures ?? {};
+  const rate = okPerSecond === undefined ? '' : ` (${okPerSecond < 10 ? okPerSecond : formatCount(okPerSecond)} a second)`;
+  const counts = `${formatCount(ops.ok)} ok${rate}, ${formatCount(ops.fail)} refused, ${formatCount(ops.info)} unknown`;
+  const latency = figures && describeLatency(figures, faults.length > 0);
+  return latency === undefined ? counts : `${counts}; ${latency}`;
+}
+
+/** The latency outside faults is that of the gate's `p99`. The downtime tells more about the time of the faults. */
+function describeLatency({ p50Ms = null, p99Ms, duringFaults }: RunFigures, hadFaults: boolean): string | undefined {
+  if (p99Ms === null) return duringFaults.p99Ms === null ? undefined : `under faults p99 ${formatMs(duringFaults.p99Ms)}`;
+  const median = p50Ms === null ? '' : `p50 ${formatMs(p50Ms)}, `;
+  return `${hadFaults ? 'between faults ' : ''}${median}p99 ${formatMs(p99Ms)}`;
 }
 
 /** A node with a known crash is started again. An entry for its missing answers would then only hide another bug. */

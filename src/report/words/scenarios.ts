@@ -1,5 +1,5 @@
 /** What every output says about scenarios as test cases. */
-import { isSkipped, type RunSummary, type ScenarioResult, type ScenarioState } from '../../core/index.ts';
+import { describePlace, isSkipped, type RunSummary, type ScenarioResult, type ScenarioState } from '../../core/index.ts';
 
 const stateNames: Readonly<Record<ScenarioState, string>> = {
   tested: 'tested',
@@ -45,7 +45,7 @@ export function describeScenarioRun(run: RunSummary): string {
 export function describeFailedScenarios({ scenarios = [] }: Pick<RunSummary, 'scenarios'>): string[] {
   const failed = scenarios.filter(({ didNotRecover }) => didNotRecover === true);
   return failed.map(({ scenario, place, hasFailedWait }) => {
-    const name = place === undefined ? scenario : `${scenario} at ${place}`;
+    const name = place === undefined ? scenario : `${scenario} at ${describePlace(place)}`;
     return hasFailedWait === true ? `a connected majority served no write in ${name}` : `the system did not recover from ${name}`;
   });
 }

@@ -74,6 +74,8 @@ export function measureRun(run: MeasuredRun): RunFigures {
   return {
     okCount,
     duringFaults: { answered, asked, p99Ms: quantile([during.reads, during.writes], 0.99) },
+    okPerSecond: perSecond(okCount, load.span),
+    p50Ms: quantile([outside.reads, outside.writes], 0.5),
     p99Ms: quantile([outside.reads, outside.writes], 0.99),
     overallP99Ms: quantile([...reads, ...writes], 0.99),
     latencyMs: ratePerSecond === 0 ? null : lowerQuartile(reads, writes),
@@ -81,6 +83,11 @@ export function measureRun(run: MeasuredRun): RunFigures {
     rules: [...(evaluatedRules(results) ?? [])].flatMap(([rule, count]) => (count > 0 ? [rule] : [])),
     lag: { ms: roundMs(lagWithin(load.span, load.lags)), operations: laggedCount },
   };
+}
+
+/** With one decimal. */
+function perSecond(count: number, { fromMs, toMs }: Span): number {
+  return toMs <= fromMs ? 0 : Math.round((count * 10_000) / (toMs - fromMs)) / 10;
 }
 
 interface Latencies {

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { type CheckerResult, describeImage, type Finding, isSkipped, openGoals, remediesOf, type Verdict } from '../../../../core/index.ts';
+import { type CheckerResult, describeImage, type Finding, isSkipped, openGoals, type Verdict } from '../../../../core/index.ts';
 import { adviceFor, describeClientLoss, describeWhen, nameScenarios, transactionsOf } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 import {
@@ -74,7 +74,7 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
     ...overviewRows(overviewOfRun(verdict), () => true).filter(({ label }) => label !== 'expected'),
     { label: isViolation ? 'recovery' : 'scenario', lines: describeFailedScenarios(verdict) },
     { label: 'gate', lines: (verdict.missedLimits ?? []).map(describeLimit) },
-    { label: 'try', lines: verdict.outcome === 'pass' ? remediesOf(verdict.goals) : advice },
+    { label: 'try', lines: advice },
   ];
   return (
     <Banner {...(outcomeByGate(verdict) ?? own)}>
