@@ -57,8 +57,8 @@ export type Level = 'status' | 'storage' | 'full';
 
 /** How a system gets from a level to the next one. */
 export const nextLevels: Readonly<Partial<Record<Level, string>>> = {
-  status: 'let the nodes write storage events (level 2), which show lost votes and entries',
-  storage: 'let the nodes write a full trace (level 3), which shows wrong commits and unconfirmed reads',
+  status: 'let the nodes write storage events, which show lost votes and entries',
+  storage: 'let the nodes write a full trace, which shows wrong commits and unconfirmed reads',
 };
 
 /** What would let the rule be evaluated, at the level that the system is at or the nearest one above. */

@@ -27,7 +27,7 @@ import { MAX_HEAD_BYTES, MAX_HTTP_MESSAGE_BYTES, MAX_PIPELINED_REQUESTS } from '
 import { MAX_HELD_BYTES, MAX_HELD_MESSAGES } from '../../src/network/link-table.ts';
 import { LINE_CHARS_MAX as STDIO_LINE_CHARS_MAX, UNREAD_CHARS_MAX, WAITING_CHARS_MAX } from '../../src/network/stdio-router.ts';
 import { TRACED_BURST, TRACED_PER_SECOND } from '../../src/network/stdio-trace.ts';
-import { GROUPS_MAX, GROUPS_WITH_STEPS_MAX } from '../../src/report/campaign/collect.ts';
+import { GROUPS_MAX } from '../../src/report/campaign/collect.ts';
 import { RUNS_LISTED_MAX } from '../../src/report/campaign/run-list.ts';
 import { FINDINGS_MAX } from '../../src/report/data/collect.ts';
 import { SPANS_MAX } from '../../src/report/data/faults.ts';
@@ -38,6 +38,7 @@ import { ROLE_CHANGES_MAX } from '../../src/report/data/nodes.ts';
 import { NEAR_OPERATIONS_MAX, SAMPLED_OPERATIONS_MAX } from '../../src/report/data/operation-sample.ts';
 import { GAPS_MAX } from '../../src/report/data/service.ts';
 import { KINDS_WITH_LINES_MAX } from '../../src/report/data/trace-lines.ts';
+import { RUNS_TOLD_MAX } from '../../src/report/result/problems.ts';
 import { MAX_BODY_BYTES, MAX_CLIENT_CONNECTIONS, MAX_OPEN_REQUESTS } from '../../src/runtime/process/client-server.ts';
 import { MAX_PEER_CONNECTIONS } from '../../src/runtime/process/transport.ts';
 import { MAX_KEY_LENGTH, MAX_SESSION_LENGTH, MAX_VALUE_DEPTH } from '../../src/state-machine/command.ts';
@@ -198,7 +199,7 @@ function reportRows(): string[][] {
     ['characters of such a line', formatCount(LINE_CHARS_MAX)],
     ['findings of a checker', formatCount(FINDINGS_MAX)],
     ['runs of a campaign, the worst first', formatCount(RUNS_LISTED_MAX)],
-    ['groups of runs in a campaign', `${GROUPS_MAX}, and steps for the first ${GROUPS_WITH_STEPS_MAX}`],
+    ['groups of runs in a campaign', `${GROUPS_MAX}, and steps for the first ${RUNS_TOLD_MAX}`],
   ];
 }
 

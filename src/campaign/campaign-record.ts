@@ -12,8 +12,8 @@ import {
   type RunName,
   type RunSummary,
 } from '../core/index.ts';
-import { type CampaignDocument, collectCampaign, renderCampaign } from '../report/index.ts';
-import { buildId, toldStepsOf } from '../run/index.ts';
+import { type CampaignDocument, collectCampaign, renderCampaign, withStories } from '../report/index.ts';
+import { buildId, withStoriesOfRun } from '../run/index.ts';
 import {
   campaignPageOf,
   replaceCampaign,
@@ -144,11 +144,16 @@ function withError(summary: CampaignSummary, error: FaultlineError): CampaignSum
     : { ...summary, ...failure, outcome: 'broken', exitCode: error.exitCode };
 }
 
+/** Adds the stories of its findings, from the folders of its runs. */
+export function toldCampaign<Document extends Pick<CampaignDocument, 'summary' | 'beyond'>>(document: Document): Document {
+  return withStories(document, withStoriesOfRun);
+}
+
 /** Renders the page of a campaign for the path `file`. It links to the page of each run that is on this disk. */
 export function renderCampaignPage(document: CampaignDocument, file: string): string {
   const from = dirname(resolve(file));
   const linkOf = ({ dir }: RunSummary): string | undefined => (dir === undefined ? undefined : linkTo(from, dir));
-  return renderCampaign(collectCampaign(document, { linkOf, stepsOf: toldStepsOf }));
+  return renderCampaign(collectCampaign(toldCampaign(document), { linkOf }));
 }
 
 /**

@@ -10,6 +10,7 @@ export {
   rebuildCampaignPage,
   renderCampaignPage,
   selectionOf,
+  toldCampaign,
 } from './campaign-record.ts';
 export { type CampaignResult, type CountedCampaign, campaignOf, ungatedOverview } from './campaign-result.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';

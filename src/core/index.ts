@@ -76,6 +76,7 @@ export * from './sometimes.ts';
 export * from './spans.ts';
 export * from './sql-results.ts';
 export * from './stdio.ts';
+export * from './story.ts';
 export * from './suite-keys.ts';
 export * from './system.ts';
 export * from './system-fields.ts';

@@ -35,6 +35,8 @@ export interface DistinctFinding extends FindingClass {
    * the findings of a campaign, and in runs of earlier releases.
    */
   readonly group?: number;
+  /** The names of the scenarios to which any of them is dated. Absent like `group`, and if there are none. */
+  readonly scenarios?: readonly string[];
 }
 
 /** All findings of one class in a campaign. */

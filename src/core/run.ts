@@ -7,6 +7,7 @@ import type { Downtime, GatedEntry, GateResult, RunFigures } from './gate.ts';
 import type { Goal } from './goal.ts';
 import type { CampaignFinding, DistinctFinding, KnownFinding } from './known.ts';
 import type { ScenarioResult, ScenarioSelection } from './scenario-result.ts';
+import type { FindingStory } from './story.ts';
 import type { Ms } from './time.ts';
 import type { Untested } from './untested.ts';
 import type { WorldName } from './worlds.ts';
@@ -66,6 +67,8 @@ export interface RunSummary {
   };
   /** One for each class of findings that count or are known, the earliest first. Absent if there are none, and in runs of earlier releases. */
   readonly findings?: readonly DistinctFinding[];
+  /** One for each `group` of its findings. In a campaign, only the run that shows a finding best has them. */
+  readonly stories?: readonly FindingStory[];
   /** The entries of `known` that matched nothing. */
   readonly unmatched?: readonly KnownFinding[];
   /** Measurements for gates. Absent if the run did not come to its end; `sim` stores them only for a suite with a gate. */

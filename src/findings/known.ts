@@ -1,5 +1,6 @@
 /** Sorts the findings of a run into classes, and marks those that its plan accepts. */
 import {
+  addTo,
   type CheckerResult,
   type DistinctFinding,
   defined,
@@ -50,11 +51,13 @@ export function distinctFindings(results: Results, plan: Accepting): DistinctFin
   const distinct = new Map<string, DistinctFinding>();
   const withOtherCause = new Set<string>();
   const groups = groupNumbers(results);
+  const scenarios = new Map<string, string[]>();
   for (const reported of findingsInOrder(results)) {
     const { checker, finding } = reported;
     if (results[checker]?.verdict !== 'invalid') continue;
     const found = classOfFinding(reported, plan);
     if (!mayFollowCrash(reported, results)) withOtherCause.add(keyOfClass(found));
+    for (const { name } of isKnown(finding) ? [] : (finding.scenarios ?? [])) addTo(scenarios, keyOfClass(found), name);
     getOrInsert(distinct, keyOfClass(found), () => ({
       ...found,
       headline: describeFinding(finding),
@@ -62,7 +65,11 @@ export function distinctFindings(results: Results, plan: Accepting): DistinctFin
       ...(isKnown(finding) && defined({ knownReason: finding.knownReason, mayHide: whatItHides(checker, finding) })),
     }));
   }
-  return [...distinct].map(([key, found]) => (withOtherCause.has(key) ? found : { ...found, mayFollowCrash: true }));
+  return [...distinct].map(([key, found]) => ({
+    ...found,
+    ...(scenarios.has(key) && { scenarios: [...new Set(scenarios.get(key))] }),
+    ...(!withOtherCause.has(key) && { mayFollowCrash: true }),
+  }));
 }
 
 function groupNumbers(results: Results): ReadonlyMap<Finding, number> {

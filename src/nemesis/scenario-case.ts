@@ -233,6 +233,12 @@ export class ScenarioCase {
     return { lack: 'it applies to no service or link here', advice: `\`faultline list ${this.scenario.name}\` describes it` };
   }
 
+  /** How it has gone so far, at all places together. Undefined unless it has attempts, and all of them had ended by this time. */
+  resultUntil(untilMs: Ms): ScenarioResult | undefined {
+    const ended = this.attempts.filter(({ toMs }) => toMs !== undefined && toMs <= untilMs);
+    return ended.length === 0 || ended.length < this.attempts.length ? undefined : this.#resultOf(ended, undefined);
+  }
+
   #standingAt(name: string, place: ScenarioPlace | undefined): Standing {
     const attempts = this.attempts.filter(({ places }) => places.includes(name));
     const obstacle = place === undefined ? undefined : this.obstacleAt(place);

@@ -1,7 +1,7 @@
 /** A campaign for GitHub Actions: annotations and the text of the step summary, both within GitHub's limits. */
-import type { GateResult, RunSummary } from '../core/index.ts';
-import { groupRuns, type RunGroup } from './campaign/index.ts';
+import type { GateResult } from '../core/index.ts';
 import { renderMarkdown } from './markdown.ts';
+import { failingProblems, type Problem, problemCommands, problemLines } from './result/index.ts';
 import {
   brief,
   type CampaignDocument,
@@ -16,13 +16,12 @@ import {
   outcomeTitle,
   plural,
   readable,
-  stateOfRun,
-  worstRun,
 } from './words/index.ts';
 
 /** GitHub shows at most this many annotations of each level per step. The first annotation has the outcome. */
 const SHOWN_MAX = 10;
-const MESSAGE_CHARS_MAX = 2000;
+/** GitHub's runner cuts a message at 4,096 characters. */
+const MESSAGE_CHARS_MAX = 4000;
 const TITLE_CHARS_MAX = 200;
 /** Log lines shown for each failed node. */
 const LOG_LINES_MAX = 4;
@@ -44,24 +43,23 @@ interface Annotation {
 export function renderAnnotations(document: CampaignDocument): string {
   const { summary, suite, reasons } = document;
   const { exitCode, outcome, gate = [] } = summary;
-  const { run: describedRun, limit: describedLimit } = findDescribed(document);
+  const problems = failingProblems(document);
+  const { problem: described, limit: describedLimit } = findDescribed(document, problems);
   const isReasonDescribed = outcome === 'inconclusive' && reasons.length > 0;
   const first: Annotation = {
     level: exitCode === 0 ? 'notice' : outcome === 'inconclusive' ? 'warning' : 'error',
     title: `Faultline: ${suite}: ${outcomeTitle(summary)}`,
     message: [
-      describeCampaign(document),
+      openingOf(document, described),
+      ...(described ? detailLines(described) : []),
       ...reasons.slice(isReasonDescribed ? 1 : 0),
-      ...(describedRun === undefined ? [] : failedNodeLines(describedRun, LOG_LINES_MAX)),
     ].join('\n'),
-    commands: describedRun === undefined ? [] : commandLines(describedRun),
+    commands: described === undefined ? [] : commandLines(problemCommands(described)),
   };
-  const groups =
-    exitCode === 0 ? [] : groupRuns(document).filter(({ runs: same }) => describedRun === undefined || !same.includes(describedRun));
   // If runs broke or were stopped at a violation, nothing could be measured; the annotations of these runs explain why.
   const isCutShort = outcome === 'broken' || summary.violated === 'property';
   const limits = gate.filter((result) => result !== describedLimit && !(isCutShort && result.state === 'unmeasured'));
-  const others = [...limits.flatMap(ofLimit), ...groups.flatMap(ofGroup)];
+  const others = [...limits.flatMap(ofLimit), ...problems.filter((problem) => problem !== described).map(ofProblem)];
   const shown = (['error', 'warning', 'notice'] as const).flatMap((level) => {
     const room = SHOWN_MAX - (first.level === level ? 1 : 0);
     const all = others.filter((each) => each.level === level);
@@ -76,31 +74,39 @@ export function renderAnnotations(document: CampaignDocument): string {
   return `${[first, ...shown].map((each) => formatWorkflowCommand(each, formatAnnotationLocation(document))).join('\n')}\n`;
 }
 
-/** The run or the limit that `describeCampaign` describes already: it needs no annotation of its own. */
-function findDescribed({ summary: { outcome, violated, runs, gate = [] }, reasons }: CampaignDocument): {
-  readonly run?: RunSummary | undefined;
-  readonly limit?: GateResult | undefined;
-} {
+/** The problem or the limit that the first annotation describes: it needs none of its own. */
+function findDescribed(
+  { summary: { outcome, violated, gate = [] }, reasons }: CampaignDocument,
+  problems: readonly Problem[],
+): { readonly problem?: Problem | undefined; readonly limit?: GateResult | undefined } {
   if (violated === 'limit') return { limit: failedLimits(gate)[0] };
   if (outcome === 'pass' || (outcome === 'inconclusive' && reasons.length > 0)) return {};
-  const run = worstRun(runs.filter((each) => stateOfRun(each) === outcome));
-  return run === undefined && outcome === 'inconclusive'
+  const problem = problems.find(({ state }) => state === outcome);
+  return problem === undefined && outcome === 'inconclusive'
     ? { limit: gate.find(({ limit, state }) => limit !== 'no-violation' && state === 'unmeasured') }
-    : { run };
+    : { problem };
 }
 
-function ofGroup({ state, runs, count }: RunGroup): Annotation[] {
-  const [run] = runs;
-  if (run === undefined || state === 'pass' || state === 'expected') return [];
+function openingOf(document: CampaignDocument, problem: Problem | undefined): string {
+  if (problem?.state !== 'violation') return describeCampaign(document);
+  return `${describeCampaign(document, false)}: ${nameRun(problem.run)}: ${problem.story.headline}`;
+}
+
+function ofProblem(problem: Problem): Annotation {
+  const { state, run, story } = problem;
+  return {
+    level: state === 'inconclusive' ? 'warning' : 'error',
+    title: `${nameRun(run)}: ${state}`,
+    message: [state === 'violation' ? story.headline : explainRun(run), ...detailLines(problem)].join('\n'),
+    commands: commandLines(problemCommands(problem)),
+  };
+}
+
+/** The opening of any other outcome is its whole explanation. */
+function detailLines(problem: Problem): string[] {
+  const { state, run, count } = problem;
   const more = count === 1 ? [] : [`the same in ${plural(count - 1, 'more run')}`];
-  return [
-    {
-      level: state === 'inconclusive' ? 'warning' : 'error',
-      title: `${nameRun(run)}: ${state}`,
-      message: [explainRun(run), ...failedNodeLines(run, LOG_LINES_MAX), ...more].join('\n'),
-      commands: commandLines(run),
-    },
-  ];
+  return [...(state === 'violation' ? problemLines(problem) : failedNodeLines(run, LOG_LINES_MAX)), ...more];
 }
 
 function ofLimit(result: GateResult): Annotation[] {

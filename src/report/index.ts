@@ -20,6 +20,7 @@ export { renderAnnotations, stepSummary } from './github.ts';
 export { renderBugs, renderCampaign, renderCrashSearch, renderHistories, renderReport } from './html/index.ts';
 export { renderJunit } from './junit.ts';
 export { renderMarkdown } from './markdown.ts';
+export { type PlayedScenario, playedScenarios, tellFindings, withStories } from './result/index.ts';
 export { stepsOfFindings } from './story/story.ts';
 export {
   type CampaignReport,
@@ -36,6 +37,7 @@ export {
   labeled,
   type OtherViolation,
   type ProgressState,
+  playedScenarioLines,
   progressLine,
   runsProgressLine,
   type SimProgress,

@@ -2,6 +2,7 @@
 
 import type { CampaignSummary, GateResult, RunSummary } from '../core/index.ts';
 import { defined } from '../core/index.ts';
+import { type Problem, problemLines, problemsOf } from './result/index.ts';
 import {
   brief,
   type CampaignDocument,
@@ -13,8 +14,9 @@ import {
   failedNodeLines,
   groupBy,
   nameLimit,
+  nameRun,
+  nextStepCommands,
   type Overview,
-  overviewOfRun,
   overviewRows,
   readable,
   stateOfRun,
@@ -30,9 +32,10 @@ const TEXT_CHARS_MAX = 20_000;
  */
 export function renderJunit(document: CampaignDocument): string {
   const { summary, suite, startedAt } = document;
+  const problems = problemsOf(document).filter(({ state }) => state === 'violation');
   const suites: Suite[] = [...groupBy(summary.runs, ({ plan = suite }) => plan)].map(([name, runs]) => ({
     name,
-    cases: numbered(runs).map((each) => caseOfRun(each, name, summary)),
+    cases: numbered(runs).map((each) => caseOfRun(each, name, summary, problems)),
   }));
   if (summary.gate !== undefined) suites.push({ name: 'gate', cases: summary.gate.map(caseOfLimit) });
   const bad = suites.some(({ cases }) => cases.some(({ kind }) => kind === 'failure' || kind === 'error'));
@@ -45,8 +48,9 @@ export function renderJunit(document: CampaignDocument): string {
   });
 }
 
-function overviewTexts(overview: Overview, shownHeadline?: string): string[] {
-  const rows = overviewRows(overview, ({ headline }) => headline === shownHeadline);
+/** The cases have the findings that fail them. */
+function overviewTexts(overview: Overview): string[] {
+  const rows = overviewRows(overview, () => true);
   return rows.flatMap(({ label, lines }) => lines.map((line) => `${label}: ${line}`));
 }
 
@@ -68,7 +72,7 @@ interface Case {
 }
 
 /** Numbers the runs of the same seed, because many systems keep only one result for each name. */
-function numbered(runs: readonly RunSummary[]): { readonly run: RunSummary; readonly name: string }[] {
+function numbered(runs: readonly RunSummary[]): NamedRun[] {
   const seen = new Map<number, number>();
   return runs.map((run) => {
     const times = (seen.get(run.seed) ?? 0) + 1;
@@ -78,7 +82,12 @@ function numbered(runs: readonly RunSummary[]): { readonly run: RunSummary; read
   });
 }
 
-function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: string }, className: string, campaign: CampaignSummary): Case {
+interface NamedRun {
+  readonly run: RunSummary;
+  readonly name: string;
+}
+
+function caseOfRun({ run, name }: NamedRun, className: string, campaign: CampaignSummary, problems: readonly Problem[]): Case {
   const state = stateOfRun(run);
   const why = explainRun(run);
   const base = {
@@ -95,12 +104,9 @@ function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: str
     // For an inconclusive run the reason is more useful than the headline, which only repeats the outcome.
     message: brief((run.outcome === 'inconclusive' ? undefined : run.headline) ?? why, MESSAGE_CHARS_MAX),
     text: [
-      why,
-      ...describeFailedScenarios(run),
-      ...failedNodeLines(run),
-      ...overviewTexts(overviewOfRun(run), run.headline),
+      ...(state === 'violation' ? findingLines(run, problems) : [why, ...describeFailedScenarios(run), ...failedNodeLines(run)]),
       '',
-      ...commandLines(run),
+      ...commandLines(nextStepCommands(run)),
       ...(run.dir === undefined || run.noReport === true ? [] : [`report: ${run.dir}/report.html`]),
     ].join('\n'),
   };
@@ -121,6 +127,16 @@ function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: str
     default:
       return state satisfies never;
   }
+}
+
+/** A finding is told in the case of the run that shows it best. The cases of its other runs name that run. */
+function findingLines(run: RunSummary, problems: readonly Problem[]): string[] {
+  const lines = problems.flatMap((problem) => {
+    if (problem.run === run) return [problem.story.headline, ...problemLines(problem), ''];
+    const own = problem.runs.get(run);
+    return own === undefined ? [] : [own, `The case of ${nameRun(problem.run)} explains this finding.`, ''];
+  });
+  return lines.slice(0, -1);
 }
 
 function caseOfLimit(result: GateResult): Case {

@@ -1,5 +1,17 @@
-/** A campaign as Markdown, for a step summary or a comment: the verdict, the gate, the runs, and the problems of runs that did not pass. */
-import type { Downtime, GateResult, GateState, RunSummary } from '../core/index.ts';
+/** A campaign as Markdown, for a step summary or a comment: the verdict, each problem once, the gate, and the scenarios or runs. */
+import type { Downtime, Explanation, GateResult, GateState, RunSummary } from '../core/index.ts';
+import { keyOfClass } from '../core/index.ts';
+import {
+  describeTime,
+  failingProblems,
+  numberSteps,
+  type PlayedScenario,
+  type Problem,
+  playedScenarios,
+  problemCommands,
+  statesOfScenarios,
+  titleOfHarm,
+} from './result/index.ts';
 import {
   brief,
   type CampaignDocument,
@@ -8,22 +20,22 @@ import {
   describeCampaign,
   describeDowntime,
   describeFaultStates,
+  describeLoadFigures,
   describeOps,
   describeRepeats,
   describeScenarioRun,
   describeSometimes,
   downtimeOfRun,
   dueFaults,
-  explainRun,
-  failedNodeLines,
   formatCount,
   formatDowntime,
   formatDuration,
+  groupBy,
   nameLimit,
   nameRun,
   nameScenarioEntry,
-  nextStepCommands,
   type OverviewRow,
+  oneLine,
   outcomeTitle,
   overviewRows,
   plural,
@@ -36,7 +48,8 @@ import {
 
 const RUNS_MAX = 100;
 const LIMITS_MAX = 100;
-const DETAILS_MAX = 20;
+const PROBLEMS_MAX = 20;
+const RELATED_MAX = 3;
 const EXPLANATION_CHARS_MAX = 2000;
 
 const signs: Readonly<Record<RunState, string>> = {
@@ -47,84 +60,147 @@ const signs: Readonly<Record<RunState, string>> = {
   broken: '💥',
   skipped: '➖',
 };
+const stateWords: Readonly<Record<RunState, string>> = {
+  pass: 'passed',
+  expected: 'passed',
+  violation: 'failed',
+  inconclusive: 'inconclusive',
+  broken: 'broken',
+  skipped: 'not judged',
+};
 const gateSigns: Readonly<Record<GateState, string>> = { met: '✅', failed: '❌', unmeasured: '❔', deferred: '⏳' };
 
 export function renderMarkdown(document: CampaignDocument): string {
   const { summary, suite, reasons, rerun = [], page, hint } = document;
-  const { gate, error, exitCode, shard, sometimes } = summary;
-  const repeatOf = describeRepeats(summary.runs);
-  const runs = [...summary.runs].sort((a, b) => runStates.indexOf(stateOfRun(a)) - runStates.indexOf(stateOfRun(b)));
-  const bad = runs.filter((run) => !['pass', 'expected', 'skipped'].includes(stateOfRun(run)));
-  const counts = countRuns(document);
-  const ofScenarios = runs.filter(({ onlyScenario }) => onlyScenario !== undefined);
-  const others = runs.filter(({ onlyScenario }) => onlyScenario === undefined);
-  const otherCount = sumOfCounts(counts) - ofScenarios.length;
-  const badCount = counts.violation + counts.broken + counts.inconclusive;
+  const { gate = [], error, exitCode, shard, sometimes, runs } = summary;
+  const all = failingProblems(document);
+  const problems = all.slice(0, PROBLEMS_MAX);
+  const told = new Set(problems.flatMap(({ findings }) => findings.flat().map(keyOfClass)));
   const part = shard === undefined ? '' : `, shard ${shard}`;
   const parts = [
     `## ${exitCode === 0 ? '✅' : '❌'} Faultline: ${escapeMarkdown(suite)}${part}: ${outcomeTitle(summary).toUpperCase()}`,
-    // Each run that did not pass is explained below.
     escapeMarkdown(describeCampaign(document, false)),
     ...reasons.map((reason) => `- ${escapeMarkdown(brief(reason, EXPLANATION_CHARS_MAX))}`),
+    ...(problems.length < 2 ? [] : [problems.map(contentsLine).join('\n')]),
     ...(rerun.length === 0 ? [] : ['To run what is missing:', codeBlock(rerun.join('\n'))]),
-    ...(page === undefined ? [] : [`All runs on one page: ${escapeMarkdown(page)}`]),
-    ...(error === undefined || runs.length > 0
-      ? []
-      : [codeBlock([...(error.at === undefined ? [] : [error.at]), error.message].join('\n'))]),
-    ...overviewRows(summary).flatMap(overviewSection),
+    ...(error === undefined || runs.length > 0 ? [] : [codeBlock([error.at ?? [], error.message].flat().join('\n'))]),
+    ...problems.flatMap(problemSection),
+    ...(all.length > problems.length ? [`And ${plural(all.length - problems.length, 'more kind')} of findings.`] : []),
+    ...gateSection(gate),
+    ...scenarioSection(document),
+    ...runSection(document),
+    ...overviewRows(summary, (finding) => told.has(keyOfClass(finding))).flatMap(overviewSection),
+    ...(sometimes === undefined || exitCode === 1 ? [] : [folded('Sometimes assertions', escapeMarkdown(describeSometimes(sometimes)))]),
     ...(hint === undefined ? [] : [`**hint**: ${escapeMarkdown(hint)}`]),
-    ...(gate === undefined ? [] : ['### Gate', gateTable(gate)]),
-    ...(sometimes === undefined ? [] : ['### Sometimes assertions', escapeMarkdown(describeSometimes(sometimes))]),
-    ...(ofScenarios.length === 0 ? [] : ['### Scenarios', scenarioTable(ofScenarios, repeatOf)]),
-    ...(others.length === 0 ? [] : [`### ${plural(otherCount, 'run')}`, runTable(others, repeatOf, otherCount)]),
-    ...bad.slice(0, DETAILS_MAX).map((run) => details(run, repeatOf(run))),
-    ...(badCount > DETAILS_MAX ? [`${formatCount(badCount - DETAILS_MAX)} more runs did not pass.`] : []),
+    ...(page === undefined ? [] : [`All runs on one page: ${escapeMarkdown(page)}`]),
   ];
   return `${parts.join('\n\n')}\n`;
 }
 
-function overviewSection({ label, lines }: OverviewRow): string[] {
-  if (label === 'to accept')
-    return [`**${label}**, with a reason:`, codeBlock(['known:', ...lines.map((line) => `  - ${line}`)].join('\n'))];
+/** With several problems, a list of them fits on the first screen, while their stories do not. */
+function contentsLine({ state, title, story }: Problem): string {
+  const names = (story.scenarios ?? []).map(({ name }) => name).join(' or ');
+  return `- ${signs[state]} ${escapeMarkdown(names === '' ? title : `${title} (${names})`)}`;
+}
+
+function problemSection(problem: Problem): string[] {
+  const { state, title, story, seenIn, run, related } = problem;
+  const { harm, log } = story;
+  const time = describeTime(story);
+  const report = run.dir === undefined || run.noReport === true ? [] : [`# ${run.dir}/report.html`];
+  const commands = problemCommands(problem).flatMap(({ label, command }, i) => (i === 0 ? [command] : [`# ${label}`, command]));
+  const others = related.slice(0, RELATED_MAX).map(({ headline }) => `- ${escapeMarkdown(oneLine(headline))}`);
+  if (related.length > others.length) others.push(`- and ${plural(related.length - others.length, 'more kind')}`);
+  return [
+    `### ${signs[state]} ${escapeMarkdown(oneLine(state === 'violation' ? story.headline : title))}`,
+    escapeMarkdown(time === undefined ? `In ${seenIn}.` : `Seen ${time}: ${seenIn}.`),
+    ...explanationParts(story),
+    ...(harm === undefined ? [] : [`**${escapeMarkdown(oneLine(titleOfHarm(harm, story)))}**`, ...explanationParts(harm)]),
+    ...(log.length === 0 ? [] : [codeBlock(log.join('\n'))]),
+    ...(others.length === 0 ? [] : ['Possible consequences:', others.join('\n')]),
+    codeBlock([...report, ...commands].join('\n')),
+  ];
+}
+
+function explanationParts({ steps, text }: Explanation): string[] {
+  const lines = numberSteps(
+    steps.map((step) => (typeof step === 'string' ? escapeMarkdown(step) : { unnumbered: `\n${escapeMarkdown(step.unnumbered)}\n` })),
+  );
+  const paragraphs = text.map((paragraph) => escapeMarkdown(brief(paragraph, EXPLANATION_CHARS_MAX)));
+  return lines.length === 0 ? paragraphs : [lines.join('\n'), ...paragraphs];
+}
+
+function overviewSection({ label, lines: all, briefly: lines = all }: OverviewRow): string[] {
+  if (label === 'to accept') return [`**${label}**:`, codeBlock(lines.join('\n'))];
   if (label === 'downtime') return [`**${label}**: ${escapeMarkdown(lines.join('; '))}`];
   return [`**${label}**`, lines.map((line) => `- ${escapeMarkdown(line)}`).join('\n')];
 }
 
-function gateTable(gate: readonly GateResult[]): string {
-  const rows = gate
-    .slice(0, LIMITS_MAX)
-    .map((result) =>
-      row([gateSigns[result.state], nameLimit(result), result.measured, result.allowed, brief(result.note ?? '', EXPLANATION_CHARS_MAX)]),
-    );
-  const more = gate.length > LIMITS_MAX ? [row(['', `and ${gate.length - LIMITS_MAX} more`, '', '', ''])] : [];
-  return ['| | limit | measured | allowed | |', '|---|---|---|---|---|', ...rows, ...more].join('\n');
+/** The findings above are all that the limit `no-violation` says. */
+function gateSection(gate: readonly GateResult[]): string[] {
+  const limits = gate.filter(({ limit }) => limit !== 'no-violation');
+  const rows = limits.slice(0, LIMITS_MAX).map((result) => {
+    const { state, measured, allowed, note = '' } = result;
+    return [gateSigns[state], nameLimit(result), measured, allowed, brief(note, EXPLANATION_CHARS_MAX)];
+  });
+  return limits.length === 0 ? [] : ['### Gate', table(['', 'limit', 'measured', 'allowed', ''], rows, limits.length)];
 }
 
-function scenarioTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => string): string {
-  const rows = runs.slice(0, RUNS_MAX).map((run) => {
+/** A scenario of a run, or a run of a single scenario. */
+interface ScenarioCase {
+  readonly name: string;
+  readonly state: RunState;
+  readonly cells: readonly [time: string, downtime: string, remark: string];
+}
+
+/** Below a finding only their names matter, and otherwise also their figures. */
+function scenarioSection({ summary: { runs, violated } }: CampaignDocument): string[] {
+  const cases =
+    runs.length === 1 && runs[0]?.onlyScenario === undefined ? runs.flatMap(playedScenarios).map(caseOfScenario) : casesOfRuns(runs);
+  if (cases.length === 0) return [];
+  const worstFirst = cases.toSorted((a, b) => runStates.indexOf(a.state) - runStates.indexOf(b.state));
+  if (violated === 'limit' || !cases.some(({ state }) => state === 'violation')) {
+    const rows = worstFirst.slice(0, RUNS_MAX).map(({ name, state, cells }) => [signs[state], name, ...cells]);
+    return ['### Scenarios', table(['', 'scenario', 'time', 'downtime', ''], rows, cases.length)];
+  }
+  const lines = [...groupBy(worstFirst, ({ state }) => signs[state])].map(([sign, same]) => {
+    const names = same.slice(0, RUNS_MAX).map(({ name }) => name);
+    return `- ${sign} ${formatCount(same.length)} ${stateWords[same[0]?.state ?? 'pass']}: ${escapeMarkdown(names.join(', '))}${same.length > names.length ? ', …' : ''}`;
+  });
+  return ['### Scenarios', lines.join('\n')];
+}
+
+function caseOfScenario({ name, outcome, durationMs, downtime, remark = '' }: PlayedScenario): ScenarioCase {
+  return { name, state: statesOfScenarios[outcome], cells: [formatDuration(durationMs), downtime ? formatDowntime(downtime) : '', remark] };
+}
+
+function casesOfRuns(all: readonly RunSummary[]): ScenarioCase[] {
+  const runs = all.filter(({ onlyScenario }) => onlyScenario !== undefined);
+  const repeatOf = describeRepeats(runs);
+  const hasOneRunEach = new Set(runs.map(nameScenarioEntry)).size === runs.length;
+  return runs.map((run) => {
     const state = stateOfRun(run);
     const time = state === 'skipped' || run.durationMs === undefined ? '' : formatDuration(run.durationMs);
-    const reason = brief(describeScenarioRun(run), EXPLANATION_CHARS_MAX);
-    return row([
-      signs[state],
-      nameScenarioEntry(run),
-      `${run.seed}${repeatOf(run)}`,
-      state,
-      time,
-      downtimeCell(run, formatDowntime),
-      reason,
-    ]);
+    const name = hasOneRunEach ? nameScenarioEntry(run) : `${nameScenarioEntry(run)} seed ${run.seed}${repeatOf(run)}`;
+    return { name, state, cells: [time, downtimeCell(run, formatDowntime), brief(describeScenarioRun(run), EXPLANATION_CHARS_MAX)] };
   });
-  const more = runs.length > RUNS_MAX ? [row(['', `and ${formatCount(runs.length - RUNS_MAX)} more`, '', '', '', '', ''])] : [];
-  return ['| | scenario | seed | outcome | time | downtime | |', '|---|---|---|---|---|---|---|', ...rows, ...more].join('\n');
 }
 
-function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => string, count: number): string {
-  const rows = runs.slice(0, RUNS_MAX).map((run) => {
+/** The runs that are no single scenarios. */
+function runSection(document: CampaignDocument): string[] {
+  const { runs: all } = document.summary;
+  const runs = all.filter(({ onlyScenario }) => onlyScenario === undefined);
+  const count = sumOfCounts(countRuns(document)) - (all.length - runs.length);
+  const [only] = runs;
+  if (only === undefined) return [];
+  if (count === 1 && all.length === 1) return [`**load**: ${escapeMarkdown(describeLoadFigures(only))}`];
+  const repeatOf = describeRepeats(runs);
+  const worstFirst = runs.toSorted((a, b) => runStates.indexOf(stateOfRun(a)) - runStates.indexOf(stateOfRun(b)));
+  const rows = worstFirst.slice(0, RUNS_MAX).map((run) => {
     const state = stateOfRun(run);
     const { ops, durationMs } = run;
     const faults = dueFaults(run);
-    return row([
+    return [
       signs[state],
       `${nameRun(run)}${repeatOf(run)}`,
       state === 'expected' ? 'violation, expected' : state,
@@ -132,10 +208,9 @@ function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => st
       faults.length === 0 ? 'none' : describeFaultStates(countFaultStates(faults)),
       durationMs === undefined ? '' : formatDuration(durationMs),
       downtimeCell(run, describeDowntime),
-    ]);
+    ];
   });
-  const more = count > RUNS_MAX ? [row(['', `and ${formatCount(count - RUNS_MAX)} more`, '', '', '', '', ''])] : [];
-  return ['| | run | outcome | operations | faults | time | downtime |', '|---|---|---|---|---|---|---|', ...rows, ...more].join('\n');
+  return [`### ${plural(count, 'run')}`, table(['', 'run', 'outcome', 'operations', 'faults', 'time', 'downtime'], rows, count)];
 }
 
 function downtimeCell(run: RunSummary, describe: (downtime: Downtime) => string): string {
@@ -143,20 +218,15 @@ function downtimeCell(run: RunSummary, describe: (downtime: Downtime) => string)
   return downtime === undefined ? '' : describe(downtime);
 }
 
-function details(run: RunSummary, repeat: string): string {
-  const report = run.dir === undefined || run.noReport === true ? [] : [`# ${run.dir}/report.html`];
-  const log = failedNodeLines(run);
-  const commands = nextStepCommands(run).flatMap(({ label, command }, i) => (i === 0 ? [command] : [`# ${label}`, command]));
-  return [
-    `#### ${signs[stateOfRun(run)]} ${escapeMarkdown(`${nameRun(run)}${repeat}`)}`,
-    escapeMarkdown(brief(explainRun(run), EXPLANATION_CHARS_MAX)),
-    ...(log.length === 0 ? [] : [codeBlock(log.join('\n'))]),
-    codeBlock([...report, ...commands].join('\n')),
-  ].join('\n\n');
+/** `count`: the number of all rows. Those that are not given are counted in a last one. */
+function table(head: readonly string[], rows: readonly (readonly string[])[], count: number): string {
+  const more = count > rows.length ? [head.map((_, i) => (i === 1 ? `and ${formatCount(count - rows.length)} more` : ''))] : [];
+  const line = (cells: readonly string[]): string => `| ${cells.map(escapeMarkdown).join(' | ')} |`;
+  return [line(head), `|${'---|'.repeat(head.length)}`, ...[...rows, ...more].map(line)].join('\n');
 }
 
-function row(cells: readonly string[]): string {
-  return `| ${cells.map(escapeMarkdown).join(' | ')} |`;
+function folded(title: string, markdown: string): string {
+  return `<details><summary>${title}</summary>\n\n${markdown}\n\n</details>`;
 }
 
 /** Text for one line, with every character escaped that Markdown or HTML would interpret. */

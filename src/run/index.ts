@@ -63,7 +63,7 @@ export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
 export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
 export { withCurrentNextSteps } from './record/next-steps.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
-export { exportRun, extractClientScript, stepsOf, toldStepsOf } from './record/write-report.ts';
+export { exportRun, extractClientScript, stepsOf, withStoriesOfRun } from './record/write-report.ts';
 export { busyJobsOf, type JobLimit, jobLimitOf, spawnHarness, whyRepeatAlone } from './shared-machine.ts';
 export { type SimulatedRun, type SimulatedRunOptions, simulateRun } from './simulated-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';

@@ -44,6 +44,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { DecisionLog } from '../nemesis/index.ts';
+import type { PlayedScenario } from '../report/index.ts';
 import { findingShape, type NodeEnvironment, Secrets } from '../secrets/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { attach, attachedGoals, seesCrashes } from './attached-run.ts';
@@ -61,7 +62,9 @@ import { printWarning } from './phases/print-warning.ts';
 import { drivePhases, type PhaseProgress, type RunPhases, type RunPhasesOptions } from './phases/run-phases.ts';
 import { RunSystem } from './phases/run-system.ts';
 import { diskMethodOf } from './plan/power-cuts.ts';
+import { readOnlyOperations } from './plan/systems.ts';
 import { declarationsOf } from './record/declarations.ts';
+import { EndedScenarios } from './record/ended-scenarios.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
 import type { AskGate } from './record/verdict.ts';
@@ -74,6 +77,7 @@ export interface RunProgress extends PhaseProgress {
   readonly fail: number;
   readonly info: number;
   readonly findings: number;
+  readonly endedScenarios: readonly PlayedScenario[];
 }
 
 /** Nodes that keep running after their run. */
@@ -352,10 +356,17 @@ class LocalRun {
       if (this.#options.kept === undefined) watchCpuWaits(cluster.clock, (span) => this.#cpuWaits.push(span));
       this.#phases = phases;
       this.#system.endsWith(phases);
-      control?.({
-        progress: () => ({ ...phases.progress(), ...recorder.tally, findings: this.#findings || Number(this.#hasShownFinding) }),
-        interrupt: (why) => phases.interrupt(why),
+      const scenarios = new EndedScenarios({
+        history: record.history,
+        isReadOnly: readOnlyOperations(plan, this.#options.workload),
+        mask: (text) => this.#secrets.mask(text),
+        scenariosEndedBy: (untilMs, except) => phases.scenariosEndedBy(untilMs, except),
       });
+      const progress = (): RunProgress => {
+        const findings = this.#findings || Number(this.#hasShownFinding);
+        return { ...phases.progress(), ...recorder.tally, findings, endedScenarios: scenarios.list(findings > 0) };
+      };
+      control?.({ progress, interrupt: (why) => phases.interrupt(why) });
     };
     return new Promise((resolve) => drive(options, begun, resolve));
   }

@@ -16,12 +16,14 @@ import {
   type DependencyView,
   type Disconnect,
   type EvidenceType,
+  type Explanation,
   type FailedNode,
   type FaultReport,
   type FinalQuery,
   type Finding,
   type FindingClass,
   type FindingScenario,
+  type FindingStory,
   type GateResult,
   type Goal,
   isJsonObject,
@@ -446,6 +448,23 @@ const limit: FieldsOf<GateResult> = {
 
 const findingClass: FieldsOf<FindingClass> = { checker: 'word', rule: 'word', invariant: 'data', anomaly: 'word', service: 'word' };
 
+const explanation: FieldsOf<Explanation> = {
+  headline: 'data',
+  of: findingClass,
+  steps: 'data',
+  text: 'data',
+  repeats: 'own',
+  when: span,
+  scenarios: findingScenario,
+};
+const findingStory: FieldsOf<FindingStory> = {
+  ...explanation,
+  harm: explanation,
+  consequences: explanation,
+  log: 'data',
+  advice,
+};
+
 /** Only the summary of a search for crash points has `crash`, and that search takes no secrets. */
 export const verdictShape: Shape = {
   format: 'own',
@@ -482,7 +501,16 @@ export const verdictShape: Shape = {
     when: span,
     scenarios: findingScenario,
   },
-  findings: { ...findingClass, headline: 'data', knownReason: 'data', mayHide: 'data', mayFollowCrash: 'own', group: 'own' },
+  findings: {
+    ...findingClass,
+    headline: 'data',
+    knownReason: 'data',
+    mayHide: 'data',
+    mayFollowCrash: 'own',
+    group: 'own',
+    scenarios: 'word',
+  },
+  stories: findingStory,
   unmatched: { ...findingClass, reason: 'data' },
   failedNodes: failedNode,
   ops: { ok: 'own', fail: 'own', info: 'own' },

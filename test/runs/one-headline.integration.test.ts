@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { toldCampaign } from '../../src/campaign/campaign-record.ts';
 import { replayRun } from '../../src/campaign/sim/index.ts';
 import type { FaultStep, Plan, RunSummary, RunVerdict, TraceEvent } from '../../src/core/index.ts';
 import { leadingFinding, outlineViolation } from '../../src/findings/index.ts';
@@ -135,7 +136,17 @@ describe.each([
     const text = formatVerdict(verdict, { color: false, stepsOf });
     expect(text).toContain(steps);
     expect(text).not.toMatch(/process \d/i);
-    expect(formatRuns(campaign, { color: false, stepsOf, verdictOf: () => verdict })).toContain(steps);
+    expect(formatRuns(toldCampaign(campaign), { color: false })).toContain(steps);
+  });
+
+  it("has these steps once in Markdown, JUnit and annotations, and not the checker's message", () => {
+    const { first, harm = first } = outlineViolation(verdict.results) ?? expect.fail();
+    const [step = ''] = storyOf(openPage(data), harm.finding)?.sentences ?? [];
+    const twice = toldCampaign({ ...campaign, summary: { ...campaign.summary, runs: [summary, { ...summary, seed: 99 }] } });
+    for (const text of [renderMarkdown(twice), renderJunit(twice), renderAnnotations(twice)]) {
+      expect(text.split(`1. ${step}`)).toHaveLength(2);
+      expect(text).not.toMatch(/process \d/i);
+    }
   });
 
   it("has the checker's message in the terminal if its folder is gone", () => {

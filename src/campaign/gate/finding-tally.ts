@@ -16,7 +16,7 @@ export class FindingTally {
 
   add({ findings = [], unmatched = [], expected, expectsOther, plan, seed, reproduce }: RunSummary): void {
     for (const entry of unmatched) this.#unmatched.set(keyOfClass(entry), entry);
-    for (const { group: _, ...finding } of findings) {
+    for (const { group: _, scenarios: __, ...finding } of findings) {
       // One entry of a suite may accept or expect what fails another.
       const key = `${keyOfClass(finding)} ${isKnown(finding)} ${expected} ${expectsOther}`;
       const firstRun = { ...defined({ plan }), seed, reproduce };

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { chooseCampaigns, findCampaigns, keepCampaignPage, mergeCampaigns } from '../../campaign/index.ts';
+import { chooseCampaigns, findCampaigns, keepCampaignPage, mergeCampaigns, toldCampaign } from '../../campaign/index.ts';
 import { badInput } from '../../core/index.ts';
 import type { CampaignDocument } from '../../report/index.ts';
 import { addAlias } from '../options/deprecated.ts';
@@ -57,7 +57,7 @@ async function merge(folders: readonly string[], { reporter, output, open, verbo
     process.stderr.write(`faultline: ${file} (${record.summary.outcome}) is older, and is ignored\n`);
   if (chosen.older.length > OLDER_SHOWN_MAX)
     process.stderr.write(`faultline: ${chosen.older.length - OLDER_SHOWN_MAX} more campaigns are older, and are ignored\n`);
-  const merged: CampaignDocument = mergeCampaigns(chosen);
+  const merged: CampaignDocument = toldCampaign(mergeCampaigns(chosen));
   const document = output === undefined || page === undefined ? merged : keepCampaignPage(merged, page);
   const exitCode = emitCampaign(reporters, document, textsOfRuns(document, verbose));
   if (open === true && page !== undefined) await openBrowser(page);

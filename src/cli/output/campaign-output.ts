@@ -7,6 +7,7 @@ import {
   type CampaignResult,
   keepCampaignPage,
   openCampaignRecord,
+  toldCampaign,
 } from '../../campaign/index.ts';
 import { defined, type RunName, type RunSummary } from '../../core/index.ts';
 import { type CampaignDocument, labeled } from '../../report/index.ts';
@@ -52,7 +53,7 @@ export class CampaignOutput {
 
   #close({ summary, left, leftBecause, reasons }: CampaignResult): CampaignDocument {
     const { suite, gated, shard, file, passHint } = this.#identity;
-    const whole = { ...summary, ...defined({ shard: shard && `${shard.index}/${shard.count}` }) };
+    const whole = { ...toldCampaign({ summary }).summary, ...defined({ shard: shard && `${shard.index}/${shard.count}` }) };
     const stored = this.#keeper?.close(whole, left(), leftBecause) ?? whole;
     const hint = stored.outcome === 'pass' ? passHint : undefined;
     return { summary: stored, suite, startedAt: this.startedAt, reasons, entries: gated, ...defined({ file, hint }) };

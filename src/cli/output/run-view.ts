@@ -20,6 +20,7 @@ import {
 import { type HeldNodes, type RunProgress, recordedEpochName, summarize } from '../../run/index.ts';
 import { canFold, escapeForLog, folded, withRelativeDir } from './job-log.ts';
 import type { Progress } from './progress.ts';
+import { ScenarioLines } from './scenario-lines.ts';
 import { terminalStyle } from './terminal-style.ts';
 
 export interface RunView {
@@ -54,6 +55,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   const isTestCase = ({ aims }: Plan): boolean => options.isSummarized && aims?.only !== undefined;
   /** Nothing is printed between the lines of a list of scenarios. */
   const isQuiet = (plan: Plan): boolean => isTestCase(plan) && plans.length > 1 && options.verbose !== true;
+  const setupOf = (plan: Plan, strategy?: ExploreStrategy): string => describeSetup(plan, options.verbose === true ? strategy : undefined);
   const openedAt = Date.now();
   /** The runs that go on, by their number. */
   const running = new Map<number, () => RunProgress | undefined>();
@@ -67,6 +69,12 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   let startedAt = Date.now();
   let epochName = '';
   const shownSubjects = new Set<string>();
+  const printLine = (line: string): void => {
+    progress.clear();
+    options.verdicts.write(escapeForLog(`${line}\n`));
+  };
+  const hasOwnScenarios = plans.length === 1 && budgetMs === undefined && plans[0]?.aims?.only === undefined;
+  const scenarioLines = hasOwnScenarios ? new ScenarioLines(printLine) : undefined;
   progress.show(isParallel || budgetMs !== undefined ? lineOfCampaign : lineOfRun);
 
   function lineOfCampaign(lineStyle: TerminalOptions): string {
@@ -115,7 +123,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         }
         const which = count === 1 ? '' : `[${number}${count === undefined ? '' : `/${count}`}] `;
         // A simulated run is over at once, and its setup is in the folded details.
-        if (worldNamed(plan.world).realProcesses || !canFold()) progress.print(`${which}${describeSetup(plan, strategy)}`);
+        if (worldNamed(plan.world).realProcesses || !canFold()) progress.print(`${which}${setupOf(plan, strategy)}`);
         if (dir !== undefined && (progress.isTerminal || count === 1)) progress.print(`  ${relative('', dir)}`);
       },
       found({ plan, number }, checker, finding) {
@@ -131,7 +139,10 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         isStopAdviceOwed = false;
         rules.add(rule);
       },
-      running: ({ number }, state) => running.set(number, state),
+      running({ number }, state) {
+        running.set(number, state);
+        scenarioLines?.follow(() => state()?.endedScenarios);
+      },
       leftFuseDisks: ({ plan }, why) =>
         progress.print(`${plan.name} seed ${plan.seed} starts again on plain disks, because ${readable(why)}`),
       starved({ plan, number }, _, how) {
@@ -141,8 +152,9 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
       ended({ plan, strategy, number }, verdict) {
         running.delete(number);
         if (verdict.outcome !== 'pass' && verdict.expected !== true) failureCount += 1;
-        const setup = describeSetup(plan, strategy);
+        const setup = setupOf(plan, strategy);
         progress.clear();
+        scenarioLines?.finish(verdict);
         const shown = withRelativeDir(verdict);
         texts.push(formatVerdict(shown, { ...style, color: false }));
         const line = isTestCase(plan) ? scenarioLine({ ...shown, ...summarize(shown) }) : formatRunLine(shown);
@@ -164,6 +176,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   };
 }
 
+/** `strategy`: only for `--verbose`. */
 function describeSetup(plan: Plan, strategy: ExploreStrategy | undefined): string {
   const drawnBy = strategy === undefined ? '' : `, strategy ${strategy}`;
   return `${plan.name}: ${describeSubject(plan, faultCounts(plan))}, seed ${plan.seed}${drawnBy}`;

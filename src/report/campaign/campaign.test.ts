@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { RunSummary } from '../../core/index.ts';
+import { shortenToTitle, textAfterTitle, withStories } from '../result/index.ts';
 import { formatRuns } from '../terminal/index.ts';
 import { makeCampaign, manyRuns } from '../test-runs/index.ts';
 import { type CampaignDocument, describeCampaign } from '../words/index.ts';
-import { shortenToTitle, textAfterTitle } from './group-runs.ts';
 import { type CampaignPage, collectCampaign, RunList } from './index.ts';
 import { RUNS_LISTED_MAX } from './run-list.ts';
 
@@ -54,7 +54,8 @@ describe('the headline and the groups of a campaign', () => {
     const leading = { checker: 'linearizability', rule: 'not-linearizable', kind: 'stale-read' };
     const dated = { ...leading, when: { fromMs: 1000, toMs: 1500 }, scenarios: [{ name: 'deposed-leader', description: 'It returns.' }] };
     const document = makeCampaign('violation', [stale(4, 'k9', { leading: dated, explanation: 'process 53 read k9.' })]);
-    const told = collectCampaign(document, { linkOf, stepsOf: () => ({ first: ['Client 23 read k9.'], harm: [] }) });
+    const story = { ...dated, headline: 'Stale read', of: leading, steps: ['Client 23 read k9.'], text: [], repeats: 0 };
+    const told = pageOf(withStories(document, (run) => ({ ...run, stories: [{ ...story, consequences: [], log: [] }] })));
     expect(told.groups[0]).toMatchObject({ when: 'between 1.00 s and 1.50 s', scenarios: dated.scenarios, steps: ['Client 23 read k9.'] });
     expect(JSON.stringify([told.lede, { ...told.groups[0], first: null }])).not.toContain('process 53');
     expect(pageOf(document).groups[0]).toMatchObject({ example: '', steps: [], checkerMessage: 'process 53 read k9.' });

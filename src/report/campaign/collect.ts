@@ -1,5 +1,6 @@
 import type { RunSummary } from '../../core/index.ts';
 import { defined, keyOfClass } from '../../core/index.ts';
+import { type Problem, problemsOf } from '../result/index.ts';
 import {
   brief,
   type CampaignCoverage,
@@ -13,7 +14,6 @@ import {
   explainRun,
   formatCount,
   groupBy,
-  nameRun,
   nameScenarioEntry,
   type OverviewRow,
   oneLine,
@@ -26,39 +26,33 @@ import {
   whySkipped,
 } from '../words/index.ts';
 import { CoverageCounts, gridsOf } from './coverage.ts';
-import { classesOf, describeGroup, noSteps, type ToldSteps } from './describe-group.ts';
-import { groupRuns, type RunGroup } from './group-runs.ts';
+import { describeGroup } from './describe-group.ts';
 import type { CampaignPage, ControlRow, EntryRow, RunRow, ScenarioRow } from './page-data.ts';
 import { RUNS_LISTED_MAX } from './run-list.ts';
 
 export const GROUPS_MAX = 200;
 const REASONS_MAX = 200;
 const TEXT_CHARS_MAX = 600;
-/** For its steps, the whole folder of a run is read. */
-export const GROUPS_WITH_STEPS_MAX = 5;
 
 export interface CollectOptions {
   /** Path of a run's own page, relative to this page; undefined if there is none. */
   readonly linkOf: (run: RunSummary) => string | undefined;
-  /** Default: no run has steps. */
-  readonly stepsOf?: (run: RunSummary) => ToldSteps;
 }
 
 /** Builds the data of a campaign's page from the results of the campaign. */
-export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = () => noSteps }: CollectOptions): CampaignPage {
+export function collectCampaign(document: CampaignDocument, { linkOf }: CollectOptions): CampaignPage {
   const { summary, suite, startedAt, reasons } = document;
   const { outcome, runs, gate = [], shard, part } = summary;
   const counts = countRuns(document);
   const runCount = sumOfCounts(counts);
-  const groups = groupRuns(document);
-  const groupOf = new Map(groups.flatMap((group, i) => group.runs.map((run): [RunSummary, number] => [run, i])));
+  const groups = problemsOf(document);
+  // A run with several problems belongs to the first.
+  const groupOf = new Map(groups.flatMap((group, i) => [...group.runs.keys()].map((run): [RunSummary, number] => [run, i])).toReversed());
   const repeatOf = describeRepeats(runs);
   const rowOf = (run: RunSummary): RunRow => rowOfRun(run, repeatOf(run), groupOf.get(run) ?? -1, linkOf(run));
   const listed = [...runs].sort((a, b) => rank(a) - rank(b)).slice(0, RUNS_LISTED_MAX);
   const entries = buildEntryRows(document);
   const shown = groups.slice(0, GROUPS_MAX);
-  const stepsOfGroup = ({ runs: [first] }: RunGroup, i: number) =>
-    first === undefined || i >= GROUPS_WITH_STEPS_MAX ? noSteps : stepsOf(first);
   return {
     format: 1,
     suite,
@@ -81,7 +75,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
     entries,
     scenarios: scenarioRows(runs, rowOf),
     grids: gridsOf(document.entries ?? [], entries),
-    groups: shown.map((group, i) => describeGroup(group, rowOf, stepsOfGroup(group, i))),
+    groups: shown.map((group) => describeGroup(group, rowOf)),
     coverage: document.beyond?.coverage ?? coverageOf(runs),
     ...defined({ sometimes: summary.sometimes, goals: summary.goals }),
     rows: listed.map(rowOf),
@@ -90,13 +84,13 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
 }
 
 /** Lists the groups with the counts that they have below, and then the findings that no group shows. */
-function buildCampaignOverview({ summary }: CampaignDocument, groups: readonly RunGroup[]): OverviewRow[] {
-  const shownClasses = new Set(groups.flatMap(classesOf));
+function buildCampaignOverview({ summary }: CampaignDocument, groups: readonly Problem[]): OverviewRow[] {
+  const shownClasses = new Set(groups.flatMap(({ findings }) => findings.flat().map(keyOfClass)));
   const rows = overviewRows(summary, (finding) => shownClasses.has(keyOfClass(finding)));
   const violations = groups.filter(({ state }) => state === 'violation');
   if (violations.length < 2) return rows;
   const lines = violations.map(({ title, count }) => `${title} (in ${plural(count, 'run')})`);
-  return [{ label: 'first findings', lines }, ...rows];
+  return [{ label: 'findings', lines }, ...rows];
 }
 
 function coverageOf(runs: readonly RunSummary[]): CampaignCoverage {
@@ -213,25 +207,12 @@ const LEDE_CHARS_MAX = 900;
  * The outcome of a campaign in one sentence, for readers who do not know the tool. For a violation this is the worst finding, worded as on
  * that run's own page; otherwise it is the description of the campaign.
  */
-function composeCampaignHeadline(document: CampaignDocument, groups: readonly RunGroup[]): Pick<CampaignPage, 'headline' | 'lede'> {
-  const { summary } = document;
-  const [worst] = groups;
-  const first = worst?.runs[0];
-  if (summary.outcome !== 'violation' || worst === undefined || first === undefined || worst.state !== 'violation')
+function composeCampaignHeadline(document: CampaignDocument, [worst]: readonly Problem[]): Pick<CampaignPage, 'headline' | 'lede'> {
+  if (document.summary.outcome !== 'violation' || worst?.state !== 'violation')
     return { headline: brief(oneLine(describeCampaign(document)), LEDE_CHARS_MAX), lede: [] };
-  const violations = groups.filter(({ state }) => state === 'violation');
-  const counts = countRuns(document);
-  const count = counts.violation;
-  const kinds = violations.length === 1 ? 'each with the same kind of first finding' : `with ${violations.length} kinds of first findings`;
+  const headline = worst.position === 0 ? (worst.run.headline ?? explainRun(worst.run)) : worst.story.headline;
   return {
-    headline: brief(
-      `${oneLine(first.headline ?? explainRun(first))}, in ${nameRun(first)}${describeRepeats(summary.runs)(first)}${others(worst)}`,
-      HEADLINE_CHARS_MAX,
-    ),
-    lede: [`${formatCount(count)} of ${plural(sumOfCounts(counts), 'run')} found a violation${count === 1 ? '' : `, ${kinds}`}.`],
+    headline: brief(`${oneLine(headline)}, in ${worst.seenIn}`, HEADLINE_CHARS_MAX),
+    lede: [`${describeCampaign(document, false)}.`],
   };
-}
-
-function others({ count }: RunGroup): string {
-  return count === 1 ? '' : `, and the same in ${plural(count - 1, 'more run')}`;
 }

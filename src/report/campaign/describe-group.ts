@@ -1,8 +1,8 @@
-/** Tells a group of runs by its first one, in the sentences of that run's own page. */
-import { type DistinctFinding, defined, isKnown, keyOfClass, type RunSummary } from '../../core/index.ts';
+/** A problem of a campaign, for its page. */
+import { defined, type RunSummary } from '../../core/index.ts';
 import { describeWhen, nameScenarios, ownAnomalyOf } from '../../findings/index.ts';
-import { brief, explainRun, failedNodeLines, formatCount, groupBy, nextStepCommands, plural, type Step } from '../words/index.ts';
-import { type RunGroup, textAfterTitle } from './group-runs.ts';
+import type { Problem } from '../result/index.ts';
+import { brief, formatCount, nextStepCommands, plural } from '../words/index.ts';
 import type { FindingGroup, RunRow } from './page-data.ts';
 
 const EXAMPLE_CHARS_MAX = 4000;
@@ -10,65 +10,37 @@ const TEXT_CHARS_MAX = 600;
 const STEPS_MAX = 20;
 const LATER_KINDS_MAX = 20;
 
-/** The numbered steps of a run's first finding, and of its harm. Each list may be empty. */
-export interface ToldSteps {
-  readonly first: readonly Step[];
-  readonly harm: readonly Step[];
-}
-
-export const noSteps: ToldSteps = { first: [], harm: [] };
-
-export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRow, steps: ToldSteps): FindingGroup {
-  const { state, title, runs, count } = group;
-  const [first] = runs;
-  if (first === undefined) throw new RangeError('a group has at least one run');
-  const { leading } = first;
-  const explanation = (leading === undefined && count > 1 ? undefined : first.explanation) ?? explainRun(first);
-  const hasOwnSteps = steps.first.length > 0;
-  const isWrongAnswer = leading !== undefined && ownAnomalyOf(leading).kind !== undefined;
-  const text = textAfterTitle(title, brief(explanation, EXAMPLE_CHARS_MAX));
+export function describeGroup(problem: Problem, rowOf: (run: RunSummary) => RunRow): FindingGroup {
+  const { state, title, run, runs, count, story } = problem;
+  const { leading, stories } = run;
+  const isUntoldAnswer =
+    stories === undefined && problem.position === 0 && leading !== undefined && ownAnomalyOf(leading).kind !== undefined;
+  const text = brief(story.text.join('\n'), EXAMPLE_CHARS_MAX);
   return {
     state,
     title,
-    ...defined({ when: leading && describeWhen(defined({ when: leading.when })) }),
-    scenarios: (leading?.scenarios ?? []).map((scenario) => ({
+    ...defined({ when: describeWhen(story) }),
+    scenarios: (story.scenarios ?? []).map((scenario) => ({
       name: nameScenarios({ scenarios: [scenario] }) ?? '',
       description: brief(scenario.description ?? '', TEXT_CHARS_MAX),
     })),
-    example: hasOwnSteps || isWrongAnswer ? '' : text,
-    ...(isWrongAnswer && !hasOwnSteps && { checkerMessage: text }),
-    steps: (hasOwnSteps ? steps.first : steps.harm).slice(0, STEPS_MAX),
-    log: failedNodeLines(first).join('\n'),
-    later: describeLater(group),
-    commands: nextStepCommands(first),
+    example: isUntoldAnswer ? '' : text,
+    ...(isUntoldAnswer && { checkerMessage: text }),
+    steps: (story.steps.length > 0 ? story.steps : (story.harm?.steps ?? [])).slice(0, STEPS_MAX),
+    log: story.log.join('\n'),
+    later: describeLater(problem),
+    commands: nextStepCommands(run),
     count,
-    first: rowOf(first),
-    entries: [...new Set(runs.map(({ plan }) => plan ?? ''))],
+    first: rowOf(run),
+    entries: [...new Set([...runs.keys()].map(({ plan }) => plan ?? ''))],
   };
 }
 
-/** The classes of findings that the group shows. */
-export function classesOf(group: RunGroup): string[] {
-  const leading = group.runs.flatMap((run) => failingFindings(run).slice(0, 1));
-  return [...leading.map(keyOfClass), ...laterKinds(group).keys()];
-}
-
-function describeLater(group: RunGroup): string[] {
-  const { runs, count } = group;
-  return [...laterKinds(group).values()].map((same) => {
-    const headline = brief(same[0]?.headline ?? '', TEXT_CHARS_MAX);
-    if (count === 1) return headline;
-    const least = runs.length < count ? 'at least ' : '';
-    return `${headline} (this kind in ${least}${formatCount(same.length)} of these ${plural(count, 'run')})`;
+function describeLater({ related, runs, count }: Problem): string[] {
+  return related.slice(0, LATER_KINDS_MAX).map(({ headline, runCount }) => {
+    const shown = brief(headline, TEXT_CHARS_MAX);
+    if (count === 1) return shown;
+    const least = runs.size < count ? 'at least ' : '';
+    return `${shown} (this kind in ${least}${formatCount(runCount)} of these ${plural(count, 'run')})`;
   });
-}
-
-/** Without dates, as in runs of earlier releases, no finding is known to be later than another. */
-function laterKinds({ runs }: RunGroup): Map<string, DistinctFinding[]> {
-  const later = runs.flatMap((run) => (run.leading?.when === undefined ? [] : failingFindings(run).slice(1)));
-  return new Map([...groupBy(later, keyOfClass)].slice(0, LATER_KINDS_MAX));
-}
-
-function failingFindings({ findings = [] }: RunSummary): DistinctFinding[] {
-  return findings.filter((finding) => !isKnown(finding));
 }

@@ -4,6 +4,5 @@
  */
 export { collectCampaign } from './collect.ts';
 export { FaultCounts } from './coverage.ts';
-export { groupRuns, type RunGroup, textAfterTitle } from './group-runs.ts';
 export type { CampaignPage } from './page-data.ts';
 export { RunList } from './run-list.ts';

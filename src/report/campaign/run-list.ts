@@ -1,7 +1,7 @@
 import { getOrInsert, type RunSummary } from '../../core/index.ts';
+import { resultKey } from '../result/index.ts';
 import { type RunState, type RunsBeyond, stateOfRun } from '../words/index.ts';
 import { CoverageCounts } from './coverage.ts';
-import { resultKey } from './group-runs.ts';
 
 /** If there are more runs, only the first of each result are listed, and the others are counted. */
 export const RUNS_LISTED_MAX = 20_000;

@@ -1,14 +1,32 @@
 /** The scenarios of a run, each as a test case. */
-import { defined, type Finding, isKnown, type Ms, type RunVerdict, type ScenarioResult, withoutOverlaps } from '../../core/index.ts';
+import {
+  type DistinctFinding,
+  defined,
+  type Finding,
+  isKnown,
+  type Ms,
+  type RunVerdict,
+  type ScenarioResult,
+  withoutOverlaps,
+} from '../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../findings/index.ts';
-import { describeUnseen, groupBy } from '../words/index.ts';
+import { describeUnseen, groupBy, type RunState } from '../words/index.ts';
 
 /**
  * - `failed`: a finding is dated to it, or the system did not serve in or after it.
- * - `passed`: it was triggered, and no finding is dated to it.
+ * - `passed`: it was triggered, and had ended before any finding.
+ * - `after-finding`: no finding is dated to it, but that proves nothing: a checker lists only its first few.
  * - `not-triggered`: it ran, but something that it waited for did not happen.
  */
-export type ScenarioOutcome = 'failed' | 'passed' | 'not-triggered';
+export type ScenarioOutcome = 'failed' | 'passed' | 'after-finding' | 'not-triggered';
+
+/** A scenario is shown like a run of this state. */
+export const statesOfScenarios: Readonly<Record<ScenarioOutcome, RunState>> = {
+  failed: 'violation',
+  passed: 'pass',
+  'after-finding': 'skipped',
+  'not-triggered': 'skipped',
+};
 
 /** A scenario with all its places and repetitions. */
 export interface PlayedScenario {
@@ -20,16 +38,24 @@ export interface PlayedScenario {
   readonly remark?: string;
 }
 
-type Recorded = Pick<RunVerdict, 'scenarios' | 'figures' | 'results'>;
+/** The summary of a run has no `results`, and the verdict of an earlier release has no scenarios in its `findings`. */
+type Recorded = Pick<RunVerdict, 'scenarios' | 'figures' | 'findings' | 'leading'> & Partial<Pick<RunVerdict, 'results'>>;
 
 /** The scenarios that ran, in the order in which they began. */
 export function playedScenarios(run: Recorded): PlayedScenario[] {
   const played = (run.scenarios ?? []).filter(({ spans }) => spans.length > 0);
   const inOrder = played.toSorted((a, b) => (a.spans[0]?.fromMs ?? 0) - (b.spans[0]?.fromMs ?? 0));
-  const findings = failingFindings(run);
+  const findings = datedHeadlines(run);
+  const firstFinding = run.results === undefined ? run.leading : failingFindings({ results: run.results })[0];
+  const soundUntilMs = firstFinding?.when?.toMs ?? Infinity;
   return [...groupBy(inOrder, ({ scenario }) => scenario)].map(([name, results]) => {
-    const finding = findings.find(({ scenarios = [] }) => scenarios.some((each) => each.name === name));
-    return { name, ...judgeScenario(results, finding), durationMs: durationOf(results), ...defined({ downtime: downtimeIn(name, run) }) };
+    const headline = findings.find(({ scenarios = [] }) => scenarios.includes(name))?.headline;
+    return {
+      name,
+      ...judgeScenario(results, headline, soundUntilMs),
+      durationMs: durationOf(results),
+      ...defined({ downtime: downtimeIn(name, run) }),
+    };
   });
 }
 
@@ -39,19 +65,32 @@ export function hasFailed({ scenario, place, didNotRecover }: ScenarioResult, ru
   return didNotRecover === true || named.some((each) => each.name === scenario && each.place === place);
 }
 
+function datedHeadlines({ results, findings = [] }: Recorded): readonly Pick<DistinctFinding, 'headline' | 'scenarios'>[] {
+  if (results === undefined) return findings;
+  return failingFindings({ results }).map((finding) => ({
+    headline: describeFinding(finding),
+    scenarios: (finding.scenarios ?? []).map(({ name }) => name),
+  }));
+}
+
 function failingFindings({ results }: Pick<RunVerdict, 'results'>): Finding[] {
   const proven = findingsInOrder(results).filter(({ checker }) => results[checker]?.verdict === 'invalid');
   return proven.map(({ finding }) => finding).filter((finding) => !isKnown(finding));
 }
 
-function judgeScenario(results: readonly ScenarioResult[], finding: Finding | undefined): Pick<PlayedScenario, 'outcome' | 'remark'> {
-  if (finding !== undefined) return { outcome: 'failed', remark: describeFinding(finding) };
+function judgeScenario(
+  results: readonly ScenarioResult[],
+  headline: string | undefined,
+  soundUntilMs: Ms,
+): Pick<PlayedScenario, 'outcome' | 'remark'> {
+  if (headline !== undefined) return { outcome: 'failed', remark: headline };
   const stuck = results.find(({ didNotRecover }) => didNotRecover === true);
   if (stuck !== undefined) {
     return { outcome: 'failed', remark: stuck.hasFailedWait ? 'a connected majority served no write' : 'the system did not recover' };
   }
   const tested = results.filter(({ state }) => state === 'tested');
   if (tested.length === 0) return { outcome: 'not-triggered', remark: `not triggered: ${results[0]?.detail}` };
+  if (results.some(({ spans }) => spans.some(({ toMs }) => toMs > soundUntilMs))) return { outcome: 'after-finding' };
   const situations = tested.flatMap(({ situation }) => situation ?? []);
   const [first] = situations;
   const isSeen = first === undefined || situations.some((each) => each.isSeen);

@@ -14,7 +14,7 @@ export {
   stepLines,
   type TerminalOptions,
 } from './progress.ts';
-export { scenarioLineFormat } from './scenarios.ts';
+export { playedScenarioLines, scenarioLineFormat } from './scenarios.ts';
 export { type CampaignReport, formatCampaign, type OtherViolation, type VacuousSeed } from './sim-verdict.ts';
 export { formatRunDetails, formatRunLine, formatVerdict } from './verdict.ts';
 export { wrapText } from './wrap.ts';

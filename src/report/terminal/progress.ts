@@ -1,6 +1,7 @@
 import picocolors from 'picocolors';
 import type { Finding, Ms, NodeId, Outcome, RunSummary, RunVerdict, SimulationRates } from '../../core/index.ts';
-import { adviceFor, describeFinding, oneOfEachKind, transactionsOf } from '../../findings/index.ts';
+import { describeFinding, oneOfEachKind, transactionsOf } from '../../findings/index.ts';
+import { numberSteps, type StepsOfFindings } from '../result/index.ts';
 import {
   brief,
   describeTarget,
@@ -22,7 +23,7 @@ export interface ProgressState {
   readonly phase: string;
   /** The scenario that runs now. */
   readonly scenario?: string | undefined;
-  /** Why the load goes on after its time limit: `for open goals`. */
+  /** Why the load goes on after its time limit: `to finish the scenarios`. */
   readonly overtime?: string | undefined;
   readonly elapsedMs: Ms;
   /** Planned duration of the phase or run that `elapsedMs` measures; absent if unknown. */
@@ -209,25 +210,17 @@ export interface TerminalOptions {
   readonly verbose?: boolean | undefined;
   /** Width of the terminal in columns; longer progress lines are cut. */
   readonly width?: number;
-  /** The stored verdict of a run. Without it, a campaign tells only the first finding of the run. */
-  readonly verdictOf?: (run: RunSummary) => RunVerdict | undefined;
   /** The steps that the run's page shows for each finding, the earliest first. A finding without steps is told by its checker's message. */
-  readonly stepsOf?: (run: RunVerdict | RunSummary) => readonly (readonly Step[])[];
+  readonly stepsOf?: (run: RunVerdict) => StepsOfFindings;
 }
 
 /** The steps of a finding as numbered lines; undefined if it has none. */
 export function stepLines(steps: readonly Step[] = []): string[] | undefined {
-  let number = 0;
-  const lines = steps.map((step) => {
-    if (typeof step !== 'string') return step.unnumbered;
-    number += 1;
-    return `${number}. ${step}`;
-  });
-  return lines.length === 0 ? undefined : lines;
+  return steps.length === 0 ? undefined : numberSteps(steps);
 }
 
 /** The lines of a finding about transactions, from its evidence alone. Undefined for other findings. */
-export function transactionLines(finding: Pick<Finding, 'rule' | 'evidence'>): string[] | undefined {
+function transactionLines(finding: Pick<Finding, 'rule' | 'evidence'>): string[] | undefined {
   const evidence = transactionsOf(finding);
   return evidence === undefined ? undefined : stepLines(stepsOfTransactions(evidence));
 }
@@ -242,12 +235,6 @@ export function findingLines(findings: readonly Finding[]): string[] {
 
 export function describeRepetitions(count: number): string {
   return count === 0 ? '' : ` (and ${formatCount(count)} more of this kind)`;
-}
-
-/** What usually causes this kind of finding and what fixes it. */
-export function adviceLines(finding: Parameters<typeof adviceFor>[0] | undefined): string[] {
-  const advice = finding && adviceFor(finding);
-  return advice === undefined ? [] : [...labeled('usual cause', [readable(advice.cause)]), ...labeled('usual fix', [readable(advice.fix)])];
 }
 
 /** The page of the manual for an outcome that decides nothing. */

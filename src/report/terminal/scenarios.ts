@@ -1,5 +1,6 @@
-/** Runs of single scenarios as a list of test cases: a sign, the name, the time, and the downtime of a pass or the reason of anything else. */
-import type { RunSummary } from '../../core/index.ts';
+/** Scenarios as a list of test cases: a sign, the name, the time, and the downtime of a pass or the reason of anything else. */
+import type { Ms, RunSummary } from '../../core/index.ts';
+import { type PlayedScenario, statesOfScenarios } from '../result/index.ts';
 import {
   describeScenarioRun,
   downtimeOfRun,
@@ -11,12 +12,16 @@ import {
   readable,
   stateOfRun,
 } from '../words/index.ts';
-import { colorsOf, type TerminalOptions } from './progress.ts';
+import { type Colors, colorsOf, type TerminalOptions } from './progress.ts';
 
 /** What is known of a run before it begins. */
 type Listed = Pick<RunSummary, 'plan' | 'seed' | 'onlyScenario'>;
 
+/** The lines of a run are printed one by one, before its other scenarios are known. This fits the names of ours. */
+const NAME_WIDTH = 24;
 const TIME_WIDTH = 7;
+/** A shorter scenario has only chosen the faults of a later phase. */
+const TIME_SHOWN_MIN_MS: Ms = 50;
 const marks = {
   pass: { sign: '✓', color: 'green' },
   expected: { sign: '✓', color: 'green' },
@@ -40,14 +45,40 @@ export function scenarioLineFormat(all: readonly Listed[], options: TerminalOpti
   const width = listed.reduce((most, run) => Math.max(most, nameOf(run).length), 0);
   return (run) => {
     const state = stateOfRun(run);
-    const { sign, color } = marks[state];
-    const time = state === 'skipped' || run.durationMs === undefined ? '' : formatSeconds(run.durationMs, 1);
+    const durationMs = state === 'skipped' ? undefined : run.durationMs;
     const downtime = state === 'pass' ? downtimeOfRun(run) : undefined;
-    const texts = [
-      readable(oneLine(describeScenarioRun(run))),
-      downtime === undefined ? '' : colors.dim(`downtime ${formatDowntime(downtime)}`),
-    ];
-    const reason = texts.filter((text) => text !== '').join('; ');
-    return `${colors[color](sign)} ${nameOf(run).padEnd(width)}  ${time.padStart(TIME_WIDTH)}  ${reason}`.trimEnd();
+    return caseLine({ name: nameOf(run).padEnd(width), state, durationMs, downtime, remark: describeScenarioRun(run) }, colors);
   };
+}
+
+/** A line for each of these scenarios of one run. */
+export function playedScenarioLines(scenarios: readonly PlayedScenario[], options: TerminalOptions = {}): string[] {
+  const colors = colorsOf(options);
+  return scenarios.map(({ name, outcome, durationMs, downtime, remark = '' }) => {
+    const state = statesOfScenarios[outcome];
+    const shown = {
+      name: readable(name).padEnd(NAME_WIDTH),
+      state,
+      durationMs,
+      downtime: state === 'violation' ? undefined : downtime,
+      remark,
+    };
+    return caseLine(shown, colors);
+  });
+}
+
+interface TestCase {
+  readonly name: string;
+  readonly state: RunState;
+  readonly durationMs: Ms | undefined;
+  readonly downtime: PlayedScenario['downtime'];
+  readonly remark: string;
+}
+
+function caseLine({ name, state, durationMs, downtime, remark }: TestCase, colors: Colors): string {
+  const { sign, color } = marks[state];
+  const time = durationMs === undefined || durationMs < TIME_SHOWN_MIN_MS ? '' : formatSeconds(durationMs, 1);
+  const texts = [readable(oneLine(remark)), downtime === undefined ? '' : colors.dim(`downtime ${formatDowntime(downtime)}`)];
+  const title = state === 'violation' ? colors.red(`${sign} ${name}`) : `${colors[color](sign)} ${name}`;
+  return `${title}  ${time.padStart(TIME_WIDTH)}  ${texts.filter((text) => text !== '').join('; ')}`.trimEnd();
 }

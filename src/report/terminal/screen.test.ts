@@ -1,8 +1,10 @@
 /** Whatever a violation holds, it fits on a terminal of 100 by 40, with its headline and its next steps. */
+
 import { stripVTControlCharacters } from 'node:util';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Finding, RunVerdict } from '../../core/index.ts';
+import { tellFindings } from '../result/index.ts';
 import { makeCampaign, makeRun } from '../test-runs/index.ts';
 import { type CampaignReport, formatCampaign, formatRuns, formatVerdict, type TerminalOptions, wrapText } from './index.ts';
 
@@ -57,8 +59,9 @@ const violations = fc
       note: notes.join('\n'),
       nextSteps,
     };
-    const options: TerminalOptions = { color: true, stepsOf: () => [...own.map(() => []), steps], verdictOf: () => verdict };
-    return { verdict, options, reasons: notes };
+    const options: TerminalOptions = { color: true, stepsOf: () => [...own.map(() => []), steps] };
+    const stories = tellFindings(verdict, options.stepsOf?.(verdict));
+    return { verdict: { ...verdict, stories }, options, reasons: notes };
   });
 
 function reportOf(run: RunVerdict, reasons: readonly string[]): CampaignReport {

@@ -17,10 +17,13 @@ interface Share {
   readonly ofEachLine?: number;
   /** A part of such a line would be useless, or wrong if it is copied. */
   readonly hasWholeLines?: true;
+  /** The same holds for a part of such a block. */
+  readonly isWhole?: true;
 }
 
 type BlockKind =
   | 'headline'
+  | 'further'
   | 'command'
   | 'when'
   | 'message'
@@ -32,7 +35,8 @@ type BlockKind =
   | 'limits'
   | 'known'
   | 'notes'
-  | 'otherRun'
+  | 'furtherStory'
+  | 'metLimits'
   | 'entries'
   | 'downtime'
   | 'otherCommand'
@@ -41,7 +45,9 @@ type BlockKind =
 /** The most important first. */
 const shares: Readonly<Record<BlockKind, Share>> = {
   headline: { first: 3, most: 5 },
+  further: { first: 4, most: 6, ofEachLine: 3 },
   command: { first: 4, most: 4, hasWholeLines: true },
+  entries: { first: 5, most: 5, isWhole: true },
   when: { first: 3, most: 7, ofEachLine: 3 },
   message: { first: 3, most: 14, ofEachLine: 6 },
   steps: { first: 13, most: 24, ofEachLine: 4 },
@@ -52,8 +58,8 @@ const shares: Readonly<Record<BlockKind, Share>> = {
   limits: { first: 6, most: 12, ofEachLine: 3 },
   known: { first: 2, most: 8, ofEachLine: 2 },
   notes: { first: 2, most: 8, ofEachLine: 2 },
-  otherRun: { first: 4, most: 4, hasWholeLines: true },
-  entries: { first: 3, most: 5, hasWholeLines: true },
+  furtherStory: { first: 0, most: 10, ofEachLine: 3 },
+  metLimits: { first: 1, most: 20 },
   downtime: { first: 1, most: 2 },
   otherCommand: { first: 0, most: 4, hasWholeLines: true },
   detail: { first: 0, most: 14, ofEachLine: 3 },
@@ -106,15 +112,15 @@ export function fitScreen(parts: readonly Part[], { verbose }: TerminalOptions):
 const leftOut = block('detail', labeled('more', ['--verbose prints what is left out here']));
 
 function firstRows({ kind, lines }: Block, rowCount: number): string[] {
-  const { most, ofEachLine = most, hasWholeLines } = shares[kind];
+  const { most, ofEachLine = most, hasWholeLines, isWhole } = shares[kind];
+  if (isWhole) return countScreenRows(lines) <= rowCount ? [...lines] : [];
   const taken: string[] = [];
   for (const line of lines) {
     const room = Math.min(ofEachLine, rowCount - countScreenRows(taken));
     if (room <= 0 || (hasWholeLines && countScreenRows([line]) > room)) break;
     taken.push(cutLine(line, room, SCREEN_COLUMNS));
   }
-  // The first of such lines only introduces the others.
-  return hasWholeLines && taken.length === 1 && lines.length > 1 ? [] : taken;
+  return taken;
 }
 
 function countScreenRows(lines: readonly string[]): number {

@@ -1,5 +1,6 @@
 import type { CampaignSummary, GateResult, RunSummary, SimulationRates } from '../../core/index.ts';
 import { describeFinding } from '../../findings/index.ts';
+import { storyOfSummary } from '../result/index.ts';
 import {
   brief,
   describeFaultStates,
@@ -17,10 +18,11 @@ import {
   readable,
   withoutHeadline,
 } from '../words/index.ts';
-import { limitLines, pageLine, sometimesLine, testedBlocks } from './campaign.ts';
+import { pageLine, sometimesLine, testedBlocks } from './campaign.ts';
+import { gateBlocks } from './gate.ts';
 import { charsShown, colorsOf, describeRates, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 import { allLines, block, fitScreen, gap, type Part } from './screen.ts';
-import { commandBlocks, storyPartsOfRun } from './violation.ts';
+import { commandBlocks, findingParts, storyParts } from './violation.ts';
 
 const MESSAGE_CHARS_MAX = 600;
 const RANGES_SHOWN_MAX = 8;
@@ -41,7 +43,8 @@ export interface OtherViolation {
 }
 
 /** The result of a campaign in the simulation: counts, and the first seed that failed. */
-export interface CampaignReport extends Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested' | 'downtime' | 'unsentCount'> {
+export interface CampaignReport
+  extends Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested' | 'untested' | 'downtime' | 'unsentCount'> {
   readonly outcome: CampaignSummary['outcome'];
   readonly violated?: NonNullable<CampaignSummary['violated']>;
   /** The result for each limit of the suite, if it has any. */
@@ -93,22 +96,29 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
       'notes',
       reasons.map((reason) => `  ${colors.yellow(readable(brief(oneLine(reason), chars)))}`),
     ),
-    ...(first === undefined ? [] : storyPartsOfRun(first.run, textOfFirst(first, headline(report), chars), options)),
+    ...(first === undefined ? [] : partsOfFirst(first, headline(report), options)),
     gap,
     block('count', labeled('seeds', [seedsLine(report)])),
     block('count', labeled('violations', first === undefined ? [] : [`${formatCount(report.violationCount)}${broken}`])),
     block('notes', [...labeled('vacuous', vacuous), ...vacuousLines(report, options)]),
     block('count', faultLines(report.faults, options)),
-    ...testedBlocks(report, [], options, first === undefined ? [] : [first.run]),
+    ...testedBlocks(report, [], options, first?.run.findings?.slice(0, first.run.stories === undefined ? 1 : undefined) ?? []),
     block('detail', [...sometimesLine(report.sometimes, options), ...helpLines(report.outcome)]),
     block('detail', labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : [])),
     block('limits', otherLines(report)),
-    block('limits', limitLines(report.gate ?? [], colors)),
+    ...gateBlocks(report.gate ?? [], options),
     block('notes', report.unkeptCount > 0 ? [unkept] : []),
     block('command', report.page === undefined ? [] : [pageLine(report.page, colors)]),
     ...(first === undefined ? [] : commandBlocks(first.run, options)),
   ];
   return `${(report.outcome === 'violation' ? fitScreen(parts, options) : allLines(parts)).join('\n')}\n`;
+}
+
+function partsOfFirst(first: NonNullable<CampaignReport['first']>, title: string, options: TerminalOptions): Part[] {
+  const { run } = first;
+  if (run.stories !== undefined) return findingParts(run.stories, run, options);
+  const text = textOfFirst(first, title, charsShown(MESSAGE_CHARS_MAX, options)).join('\n');
+  return storyParts({ ...storyOfSummary(run, title), text: [text], log: [] }, options);
 }
 
 /** What the campaign itself knows of its first failing seed. */

@@ -9,18 +9,18 @@ import {
   type Verdict,
 } from '../../core/index.ts';
 import { findingsInOrder } from '../../findings/index.ts';
+import { logBelow, playedScenarios, tellFindings } from '../result/index.ts';
 import {
   brief,
   causeOfFailure,
   checkerReason,
   countFaultStates,
-  countRules,
   describeDowntime,
   describeDuration,
   describeFailedScenarios,
   describeFaultStates,
   describeFigures,
-  describeOps,
+  describeLoadFigures,
   describeRules,
   describeStarvation,
   describeUnchecked,
@@ -33,6 +33,7 @@ import {
   overviewOfRun,
   overviewRows,
   readable,
+  subjectOfChecker,
   summaryLines,
   titleOfChecker,
   whySkipped,
@@ -40,7 +41,7 @@ import {
 import { overviewBlocks } from './overview.ts';
 import { type Colors, charsShown, colorsOf, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 import { allLines, type Block, block, fitScreen, gap, type Part } from './screen.ts';
-import { commandBlocks, logLines, otherKindsBlock, storyParts } from './violation.ts';
+import { commandBlocks, findingParts, logLines } from './violation.ts';
 
 const MESSAGE_CHARS_MAX = 320;
 const signs: Readonly<Record<Verdict, string>> = { valid: '✓', invalid: '✗', unknown: '?' };
@@ -86,30 +87,69 @@ function joinVerdictParts({ outcome }: RunVerdict, parts: readonly Part[], optio
 }
 
 function detailsOf(verdict: RunVerdict, options: VerdictOptions): Part[] {
-  const { outcome, results, ops } = verdict;
+  const { outcome, results } = verdict;
   const { verbose = false } = options;
-  const overview = overviewRows(overviewOfRun(verdict), () => true);
   // The effects of a planted bug would look like bugs of the system, so only the report shows them.
-  const story = verdict.expected === true ? [] : storyParts(verdict, options);
+  const stories = verdict.expected === true ? [] : tellFindings(verdict, options.stepsOf?.(verdict));
   const reached = Object.values(verdict.sometimes ?? {});
-  const scenarios = (isSkipped(verdict) ? [whySkipped(verdict)] : describeFailedScenarios(verdict)).map((line) => readable(line));
   const sometimes = verbose && reached.length > 0 ? [`${reached.filter(Boolean).length} of ${reached.length} reached`] : [];
   return [
-    ...(story.length > 0 ? story : [block('message', reasonLines(verdict)), block('log', logLines(verdict))]),
+    ...(stories.length > 0 ? findingParts(stories, verdict, options) : endingBlocks(verdict)),
     gap,
-    ...(story.length > 0 ? [otherKindsBlock(verdict, options)] : []),
     ...checkerParts(verdict, verbose, colorsOf(options)),
+    ...scenarioBlocks(verdict, options),
+    block('count', labeled('load', [describeLoadFigures(verdict)])),
+    ...extentBlocks(verdict, verbose),
+    ...overviewBlocks(
+      overviewRows(overviewOfRun(verdict), () => true),
+      options,
+    ),
     block('detail', labeled('not checked', outcome === 'pass' ? describeUnchecked(results) : [])),
-    block('count', labeled('operations', [`${describeOps(ops)} in ${describeDuration(verdict)}`])),
-    block('count', labeled('faults', [describeFaults(verdict, verbose)])),
-    block('notes', labeled('scenario', scenarios)),
-    ...goalBlocks(verdict, overviewBlocks(overview, options)),
+    block('detail', labeled('try', outcome === 'inconclusive' ? adviceOnOpenGoals(verdict) : [])),
     block('detail', labeled('sometimes', sometimes)),
     block('detail', labeled('figures', describeFigures(results, verbose))),
     block('notes', labeled('levels', Object.values(results).flatMap(levelLines))),
     block('notes', labeled('note', noteLines(verdict))),
     block('detail', helpLines(outcome)),
     ...commandBlocks(verdict, options),
+  ];
+}
+
+function endingBlocks(verdict: RunVerdict): Block[] {
+  return [block('message', reasonLines(verdict)), block('log', logLines(logBelow(explainOutcome(verdict).headline, verdict)))];
+}
+
+/** The list of scenarios stands above the verdict, and may have left the screen. */
+function scenarioBlocks(verdict: RunVerdict, options: TerminalOptions): Block[] {
+  const played = verdict.onlyScenario === undefined && verdict.expected !== true ? playedScenarios(verdict) : [];
+  const failed = played.filter(({ outcome }) => outcome === 'failed').map(({ name }) => readable(name));
+  const names = colorsOf(options).red(failed.map((name) => `✗ ${name}`).join(', '));
+  const laterCount = played.filter(({ outcome }) => outcome === 'after-finding').length;
+  const later = laterCount === 0 ? [] : [`${laterCount} not judged after the first finding`];
+  const summary = [...(failed.length === 0 ? [] : [`${failed.length} of ${played.length} failed: ${names}`]), ...later].join('; ');
+  const remarks = isSkipped(verdict) ? [whySkipped(verdict)] : describeFailedScenarios(verdict);
+  return [
+    block('further', labeled('scenarios', summary === '' ? [] : [summary])),
+    block(
+      'notes',
+      labeled(
+        'scenario',
+        remarks.map((line) => readable(line)),
+      ),
+    ),
+  ];
+}
+
+/** How far the run went. The headline of a pass has the number of its faults. */
+function extentBlocks(verdict: RunVerdict, verbose: boolean): Block[] {
+  const { outcome, faults, goals } = verdict;
+  const hasFailedFault = countFaultStates(dueFaults(verdict)).missing > 0;
+  const showsFaults = verbose || hasFailedFault || outcome === 'inconclusive' || outcome === 'broken';
+  const extent = verbose && outcome === 'pass' ? describeExtent(faults, goals) : undefined;
+  return [
+    block('count', labeled('faults', showsFaults ? [describeFaults(verdict, verbose)] : [])),
+    block('detail', labeled('time', verbose ? [describeDuration(verdict)] : [])),
+    block('detail', labeled('tested', extent === undefined ? [] : [extent])),
   ];
 }
 
@@ -128,16 +168,13 @@ function noteLines({ note = '', starvation }: RunVerdict): string[] {
   return note.includes(how) ? lines : [`the run was starved: ${readable(how)}`, ...lines];
 }
 
-/** How far a pass went and what it leaves open, or what would let an inconclusive run meet its goals. */
-function goalBlocks({ outcome, goals, faults }: RunVerdict, overview: readonly Block[]): Block[] {
-  const extent = outcome === 'pass' ? describeExtent(faults, goals) : undefined;
-  const advice =
-    outcome === 'inconclusive' ? openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice)) : [];
-  const remedies = [...new Set(advice)].map((line) => readable(line));
-  return [block('detail', labeled('tested', extent === undefined ? [] : [extent])), ...overview, block('detail', labeled('try', remedies))];
+/** What would let an inconclusive run meet its goals. */
+function adviceOnOpenGoals({ goals }: RunVerdict): string[] {
+  const advice = openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice));
+  return [...new Set(advice)].map((line) => readable(line));
 }
 
-/** A line for each checker that has something to say, and one line for all others. */
+/** A line for each checker that has something to say. `--verbose` has one for every checker. */
 function checkerParts(verdict: RunVerdict, verbose: boolean, colors: Colors): Part[] {
   // After a mistake of the module or its client program, or a failed start, the checkers only say that the run ended early.
   const cause = verdict.outcome === 'broken' && !verbose ? causeOfFailure(verdict.code) : undefined;
@@ -147,23 +184,19 @@ function checkerParts(verdict: RunVerdict, verbose: boolean, colors: Colors): Pa
   const isMoot = !verbose && verdict.outcome === 'violation';
   const all = Object.entries(verdict.results).filter(([name, result]) => !onlyMeasures(name, result) && !(isMoot && name === 'vacuity'));
   const told = all.filter(([, each]) => verbose || each.verdict !== 'valid' || each.reason !== undefined || summaryLines(each).length > 0);
-  const width = Math.max(0, ...told.map(([name]) => titleOfChecker(name).length));
-  const quiet = all.filter((entry) => !told.includes(entry)).map(([name, result]) => `${titleOfChecker(name)}${ruleShare(result)}`);
-  const lines = told.flatMap(([name, result]) => [
-    checkerLine(
-      titleOfChecker(name).padEnd(width),
-      result,
-      onlyRepeats(name, result) ? undefined : checkerReason(verdict, name),
-      verbose,
-      colors,
-    ),
-    ...summaryLines(result).map((line) => `      ${line}`),
-    ...(verbose && result.verdict !== 'invalid' ? describeRules(result).map((line) => `      ${colors.dim(readable(line))}`) : []),
-  ]);
-  const quietLine = labeled(verdict.outcome === 'pass' ? 'checked' : 'no finding', quiet.length === 0 ? [] : [readable(quiet.join(', '))]);
+  const titleOf = (name: string): string => (verbose ? titleOfChecker(name) : subjectOfChecker(name));
+  const width = Math.max(0, ...told.map(([name]) => titleOf(name).length));
+  const lines = told.flatMap(([name, result]) => {
+    const why = onlyRepeats(name, result) ? undefined : checkerReason(verdict, name);
+    const word = name === 'vacuity' && result.verdict === 'unknown' ? 'not met' : result.verdict;
+    return [
+      checkerLine({ title: titleOf(name).padEnd(width), word, why }, result, verbose, colors),
+      ...summaryLines(result).map((line) => `      ${line}`),
+      ...(verbose && result.verdict !== 'invalid' ? describeRules(result).map((line) => `      ${colors.dim(readable(line))}`) : []),
+    ];
+  });
   // A violation has no row to spare.
-  const separator: Part[] = lines.length > 0 && !isMoot ? [gap] : [];
-  return [block('detail', lines), ...separator, block('detail', quietLine)];
+  return isMoot ? [block('detail', lines)] : [block('detail', lines), gap];
 }
 
 /** The findings stand above the checkers' lines, each with its title and message, and so do the last words of a node that crashed. */
@@ -173,17 +206,17 @@ function onlyRepeats(name: string, { verdict, reason, findings }: CheckerResult)
   return verdict === 'invalid' && (name === 'crashes' || reason === titles || reason === messages);
 }
 
-/** A rule that was never evaluated limits what a pass means. */
-function ruleShare(result: CheckerResult): string {
-  return Object.keys(result.notEvaluated ?? {}).length === 0 ? '' : ` (${countRules(result)})`;
+interface CheckerTexts {
+  readonly title: string;
+  readonly word: string;
+  readonly why: string | undefined;
 }
 
-function checkerLine(name: string, result: CheckerResult, why: string | undefined, verbose: boolean, colors: Colors): string {
+function checkerLine({ title: name, word, why }: CheckerTexts, result: CheckerResult, verbose: boolean, colors: Colors): string {
   if (hasOnlyKnown(result)) {
     const doubt = result.undecided === undefined ? '' : `, but ${readable(result.undecided)}`;
     return `  ${colors.yellow(doubt === '' ? '!' : signs.unknown)} ${name}  only known findings${doubt}`;
   }
-  const word = result.verdict === 'unknown' && name.trim() === titleOfChecker('vacuity') ? 'not met' : result.verdict;
   const paint = { valid: colors.green, invalid: colors.red, unknown: colors.yellow }[result.verdict];
   const reason = why === undefined ? '' : `  ${colors.dim(brief(readable(why), charsShown(MESSAGE_CHARS_MAX, { verbose })))}`;
   return `  ${paint(signs[result.verdict])} ${name}  ${paint(word)}${reason}`;

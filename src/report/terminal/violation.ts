@@ -1,144 +1,90 @@
 /** The blocks that tell a violation, for the verdict of a run and for the summary of a campaign. */
 import { join } from 'node:path';
-import { type Finding, isKnown, type RunSummary, type RunVerdict } from '../../core/index.ts';
-import {
-  describeBeforeDifference,
-  describeClientLoss,
-  describeFinding,
-  describeLoss,
-  describeViolation,
-  describeWhen,
-  findingsInOrder,
-  leadAsFinding,
-  nameOfAnomaly,
-  nameScenarios,
-  type Outline,
-  oneOfEachKind,
-  outlineViolation,
-} from '../../findings/index.ts';
-import {
-  capitalize,
-  explainOutcome,
-  failedNodeLines,
-  nextStepCommands,
-  oneLine,
-  plural,
-  readable,
-  withoutHeadline,
-} from '../words/index.ts';
-import {
-  adviceLines,
-  colorsOf,
-  describeRepetitions,
-  labeled,
-  realReplayLine,
-  stepLines,
-  type TerminalOptions,
-  transactionLines,
-} from './progress.ts';
+import { type Explanation, type FindingStory, isKnown, type RunSummary } from '../../core/index.ts';
+import { describeTime, numberSteps, type Related, relatedTo, titleOfHarm } from '../result/index.ts';
+import { nextStepCommands, oneLine, plural, readable } from '../words/index.ts';
+import { colorsOf, describeRepetitions, labeled, realReplayLine, type TerminalOptions } from './progress.ts';
 import { type Block, block, gap, type Part } from './screen.ts';
 
 const KINDS_SHOWN_MAX = 20;
 const INDENT = '    ';
 
-/** When it happened, the first finding, the harm that clients saw, and the advice. Empty if no finding proves the violation. */
-export function storyParts(verdict: RunVerdict, options: TerminalOptions): Part[] {
-  const outline = outlineViolation(verdict.results);
-  if (outline === undefined) return [];
-  const { first, harm } = outline;
-  const repeats = distinctFindingKinds(outline)[0]?.repeats ?? 0;
-  const parts: Part[] = [whenBlock(first.finding), gap, ...explanationBlocks(first.finding, verdict, options, nameBesideHeadline(outline))];
+/** The first finding in full, and then each other one that stands by itself. */
+export function findingParts(stories: readonly FindingStory[], { findings = [] }: RunSummary, options: TerminalOptions): Part[] {
+  const failing = findings.filter((finding) => !isKnown(finding));
+  return stories.flatMap((story, position) => {
+    const classes = failing.filter(({ group = 0 }) => group === position).map((finding) => [finding]);
+    const parts: Part[] = position === 0 ? [...storyParts(story, options), gap] : furtherStoryParts(story, options);
+    return [...parts, relatedBlock(relatedTo(story, classes), options)];
+  });
+}
+
+/** Everything below the headline of the first finding: when it happened, its explanation, the harm that clients saw, and the advice. */
+export function storyParts(story: FindingStory, options: TerminalOptions): Part[] {
+  const { of, harm, repeats, advice } = story;
+  const parts: Part[] = [whenBlock(story), gap, ...explanationBlocks(story)];
   parts.push(block('detail', repeats === 0 ? [] : [INDENT + describeRepetitions(repeats).trim()]));
-  // The crash of a node is often only a consequence, and its log then matters less than the first finding.
-  parts.push(block(first.checker === 'crashes' || first.checker === 'liveness' ? 'log' : 'detail', logLines(verdict)));
+  parts.push(block(of.checker === 'crashes' || of.checker === 'liveness' ? 'log' : 'detail', logLines(story.log)));
   if (harm !== undefined) {
-    const title = `  ${colorsOf(options).red(readable(describeFinding(harm.finding)))}`;
-    const lines = explanationBlocks(harm.finding, verdict, options).flatMap((each) => each.lines);
-    parts.push(gap, block('steps', [title, ...lines]));
-  } else if (first.finding.trace !== undefined) {
-    // A broken rule of the nodes does not say whether clients have noticed.
-    parts.push(block('message', indented([readable(describeClientLoss(verdict) ?? '')])));
+    const lines = explanationBlocks(harm).flatMap((each) => each.lines);
+    parts.push(gap, block('steps', [`  ${colorsOf(options).red(readable(titleOfHarm(harm, story)))}`, ...lines]));
   }
-  return [...parts, gap, block('advice', adviceLines(first.finding))];
+  const usual = advice && [...labeled('usual cause', [readable(advice.cause)]), ...labeled('usual fix', [readable(advice.fix)])];
+  return [...parts, gap, block('advice', usual ?? [])];
 }
 
-/** Like `storyParts`, for a run of a campaign. Without its folder, only the summary and this text of its first finding are known. */
-export function storyPartsOfRun(run: RunSummary, text: readonly string[], options: TerminalOptions): Part[] {
-  const verdict = run.outcome === 'violation' ? options.verdictOf?.(run) : undefined;
-  const parts = verdict === undefined ? [] : storyParts(verdict, options);
-  if (parts.length > 0) return parts;
-  const { leading } = run;
-  const advice = adviceLines(leading && leadAsFinding(leading));
-  return [whenBlock(leading ?? {}), block('log', indented(text)), gap, block('advice', advice)];
+/**
+ * A further finding that stands by itself. Its headline and time are always on the screen, and its explanation if there is room.
+ * `suffix` follows the headline.
+ */
+export function furtherStoryParts(story: FindingStory, options: TerminalOptions, suffix = ''): Part[] {
+  const colors = colorsOf(options);
+  const time = describeTime(story);
+  const explanations = [story, story.harm ?? []].flat().flatMap(explanationBlocks);
+  return [
+    gap,
+    block('further', [
+      `  ${colors.red(`✗ ${readable(oneLine(story.headline))}`)}${suffix}`,
+      ...labeled('when', time === undefined ? [] : [time]),
+    ]),
+    block('furtherStory', [...explanations.flatMap(({ lines }) => lines), ...logLines(story.log)]),
+  ];
 }
 
-function whenBlock(finding: Pick<NonNullable<RunSummary['leading']>, 'when' | 'scenarios'>): Block {
-  const { when, scenarios = [] } = finding;
-  const time = when && describeWhen({ when });
+function whenBlock(story: FindingStory): Block {
+  const { scenarios = [] } = story;
+  const time = describeTime(story);
   if (time === undefined) return block('when', []);
-  const names = nameScenarios({ scenarios });
   const descriptions = scenarios.flatMap(({ name, description }) => {
     if (description === undefined) return [];
     return readable(oneLine(scenarios.length === 1 ? description : `${name}: ${description}`));
   });
-  return block('when', labeled('when', [names === undefined ? time : `${time}, in the scenario ${names}`, ...descriptions]));
+  return block('when', labeled('when', [time, ...descriptions]));
 }
 
-/** A headline that names the harm has no room for the name of the broken rule, so that begins the message. */
-function nameBesideHeadline(outline: Outline): string {
-  const { finding } = outline.first;
-  const name = describeViolation(outline) === describeFinding(finding) ? undefined : nameOfAnomaly(finding);
-  return name === undefined ? '' : `${readable(capitalize(name))}: `;
+function explanationBlocks({ steps, text }: Explanation): Block[] {
+  const paragraphs = text.map((paragraph) => block('message', indented([readable(paragraph, { lines: true })])));
+  return [block('steps', indented(numberSteps(steps))), ...paragraphs];
 }
 
-/** The numbered steps of a finding, or else its message after `prefix`. Then what the system says about it. */
-function explanationBlocks(finding: Finding, verdict: RunVerdict, options: TerminalOptions, prefix = ''): Block[] {
-  const position = findingsInOrder(verdict.results).findIndex((each) => each.finding === finding);
-  const steps = stepLines(options.stepsOf?.(verdict)[position]) ?? transactionLines(finding);
-  return [
-    steps === undefined ? block('message', indented([prefix + messageBelowHeadline(finding)])) : block('steps', indented(steps)),
-    block('message', indented(describeBeforeDifference(finding))),
-    block('message', indented([readable(finding.note ?? '')])),
-  ];
+export function logLines(log: readonly string[]): string[] {
+  return log.map((line) => `  ${readable(line, { lines: true })}`);
 }
 
-/** If the headline has the whole message, this says why the rule matters. */
-function messageBelowHeadline(finding: Finding): string {
-  const message = withoutHeadline(finding.message, describeFinding(finding)) || (finding.about?.why ?? '');
-  return describeLoss(finding) + readable(message, { lines: true });
-}
-
-/** The last log lines of the nodes that failed, without what the headline says. */
-export function logLines(verdict: RunVerdict): string[] {
-  const { headline } = explainOutcome(verdict);
-  return failedNodeLines(verdict).map((line, i) => `  ${readable(i === 0 ? withoutHeadline(line, headline) : line, { lines: true })}`);
-}
-
-/** The kinds of findings that `storyParts` does not tell. `--verbose` explains each. */
-export function otherKindsBlock(verdict: RunVerdict, options: TerminalOptions): Block {
-  const outline = outlineViolation(verdict.results);
-  if (outline === undefined) return block('otherKinds', []);
-  const kinds = distinctFindingKinds(outline);
-  const titles = kinds.map(({ finding }) => describeFinding(finding));
-  const others = kinds.filter(({ finding }) => finding !== outline.first.finding && finding !== outline.harm?.finding);
-  // The same kind may be found in another service.
-  const further = (verdict.findings ?? []).flatMap((each) => (isKnown(each) || titles.includes(each.headline) ? [] : each.headline));
-  const count = others.length + further.length;
-  if (count === 0) return block('otherKinds', []);
-  const lines = others.slice(0, KINDS_SHOWN_MAX).flatMap(({ finding, repeats }) => {
-    const title = readable(describeFinding(finding));
-    if (options.verbose !== true) return [title];
-    const explanation = explanationBlocks(finding, verdict, options).flatMap((each) => each.lines);
-    return [title + describeRepetitions(repeats), ...explanation];
+/** The kinds of findings that may follow from the one above. `--verbose` explains each. */
+export function relatedBlock(related: readonly Related[], options: TerminalOptions): Block {
+  if (related.length === 0) return block('otherKinds', []);
+  const lines = related.slice(0, KINDS_SHOWN_MAX).flatMap(({ headline, explanation }) => {
+    const title = readable(oneLine(headline));
+    if (options.verbose !== true || explanation === undefined) return [title];
+    return [title + describeRepetitions(explanation.repeats), ...explanationBlocks(explanation).flatMap((each) => each.lines)];
   });
-  const rest = others.length > KINDS_SHOWN_MAX ? [`and ${plural(others.length - KINDS_SHOWN_MAX, 'more kind')} in the report`] : [];
+  const rest = related.length > KINDS_SHOWN_MAX ? [`and ${plural(related.length - KINDS_SHOWN_MAX, 'more kind')} in the report`] : [];
   const opening =
-    count === 1 ? 'another kind of finding, which may be a consequence:' : `${count} other kinds of findings, which may be consequences:`;
-  return block('otherKinds', labeled('also found', [opening, ...lines, ...further.map((title) => readable(oneLine(title))), ...rest]));
-}
-
-function distinctFindingKinds({ first, harm, later }: Outline): ReturnType<typeof oneOfEachKind> {
-  return oneOfEachKind([first, harm ?? [], later].flat().map(({ finding }) => finding));
+    related.length === 1
+      ? 'another kind of finding, which may be a consequence:'
+      : `${related.length} other kinds of findings, which may be consequences:`;
+  return block('otherKinds', labeled('also found', [opening, ...lines, ...rest]));
 }
 
 /** The path of the report, or the command `reportBy` that makes it. Then the commands that repeat the run and narrow it down. */

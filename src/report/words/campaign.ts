@@ -216,7 +216,7 @@ export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'r
     }
     case 'violation':
       if (summary.violated === 'limit') return summary.reason ?? describeGate(gate);
-      return `${formatRunShare(counts.violation, total)} found a violation${first('violation')}`;
+      return `${formatRunShare(counts.violation, total - counts.skipped)} found a violation${first('violation')}`;
     case 'inconclusive':
       return describeUndecided(reasons, gate, of('inconclusive')[0]);
     case 'broken':

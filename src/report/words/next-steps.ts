@@ -19,6 +19,6 @@ export function nextStepCommands({
 }
 
 /** `again: npx faultline run ...`, a line for each command. */
-export function commandLines(run: Parameters<typeof nextStepCommands>[0]): string[] {
-  return nextStepCommands(run).map(({ label, command }) => `${label}: ${command}`);
+export function commandLines(commands: readonly LabeledCommand[]): string[] {
+  return commands.map(({ label, command }) => `${label}: ${command}`);
 }

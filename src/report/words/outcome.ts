@@ -114,10 +114,17 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const headline = knownCount > 0 ? `Nothing but ${plural(knownCount, 'known finding')}` : ofChecks;
   const faultCount = countFaultStates(verdict.faults).active;
   const underFaults = faultCount === 0 ? '' : ` under ${plural(faultCount, 'fault')}`;
+  const extent = [describeScenarioCount(verdict), verdict.faults.length === 0 ? ' without faults' : underFaults];
   return {
-    headline: `${headline}${verdict.faults.length === 0 ? ' without faults' : underFaults}`,
+    headline: headline + extent.filter((part) => part !== '').join(','),
     lede: claims.filter((claim) => claim !== undefined).join(' '),
   };
+}
+
+/** Begins with a blank. The name of a single scenario stands beside the headline. */
+function describeScenarioCount({ scenarios = [], onlyScenario }: RunVerdict): string {
+  const tested = new Set(scenarios.filter(({ state, spans }) => state === 'tested' && spans.length > 0).map(({ scenario }) => scenario));
+  return tested.size === 0 || onlyScenario !== undefined ? '' : ` in ${plural(tested.size, 'scenario')}`;
 }
 
 function explainViolation({ results, reason }: RunVerdict): OutcomeText {
@@ -148,7 +155,7 @@ function explainInconclusive(verdict: RunVerdict): OutcomeText {
     .filter(([, result]) => whyUndecided(result) !== undefined)
     // A run that ended early lacks goals only because of that.
     .filter(([name]) => name !== 'vacuity' || verdict.reason === undefined)
-    .map(([name, result]) => `${name === 'vacuity' ? '' : `${name}: `}${whyUndecided(result)}`);
+    .map(([name, result]) => `${name === 'vacuity' ? '' : `${subjectOfChecker(name)}: `}${whyUndecided(result)}`);
   if (verdict.reason !== undefined) reasons.unshift(verdict.reason);
   return {
     headline: inconclusiveHeadline(reasons[0]),
@@ -210,6 +217,12 @@ export function describeStarvation({ duringLoad, afterLoad }: Starvation): strin
 /** The name of a checker for people who do not know the checkers. */
 export function titleOfChecker(name: string): string {
   return name === 'vacuity' ? 'goals' : name;
+}
+
+/** The same for an output that does not explain our terms: two checkers only say whether enough has happened. */
+export function subjectOfChecker(name: string): string {
+  if (name === 'vacuity') return 'coverage';
+  return name === 'statistics' ? 'operations' : name;
 }
 
 /** Whether the checker cannot fail, so that its `valid` says nothing. */

@@ -19,6 +19,8 @@ import { nameRun } from './campaign.ts';
 import { describeDowntime, describeExcused, describeUnsent } from './downtime.ts';
 import { formatMs } from './outcome.ts';
 
+const ENTRIES_SHOWN_MAX = 3;
+
 type Listed = DistinctFinding & Partial<CampaignFinding>;
 
 /** A `CampaignSummary` is one. */
@@ -57,7 +59,7 @@ export function overviewRows(overview: Overview, isShown: (finding: Listed) => b
   const known = findings.filter(isKnown);
   const rows: OverviewRow[] = [
     { label: 'found', lines: failing.filter((finding) => !isShown(finding)).map(describe) },
-    { label: 'to accept', lines: acceptable(failing).map(entryFor) },
+    acceptRow(failing),
     { label: 'known', lines: known.map((finding) => `${describe(finding)}. Reason: ${finding.knownReason}`) },
     { label: 'may hide', lines: [...new Set(known.flatMap(({ mayHide }) => mayHide ?? []))] },
     { label: 'expected', lines: findings.filter(({ expected }) => expected === true).map(describe) },
@@ -74,6 +76,13 @@ function downtimeLines({ downtime, unsentCount = 0 }: Overview): string[] {
   const unsent = describeUnsent({ unsentCount });
   const ofAllRuns = downtime.run === undefined ? unsent : unsent && `in all runs, ${unsent}`;
   return [longest, describeExcused(downtime), ofAllRuns].filter((line) => line !== undefined);
+}
+
+/** A part of the entries would not make the run pass, so a list that is cut says so. */
+function acceptRow(failing: readonly Listed[]): OverviewRow {
+  const lines = acceptable(failing).map(entryFor);
+  const cut = [...lines.slice(0, 1), `and ${lines.length - 1} more entries`];
+  return { label: 'to accept', lines, briefly: lines.length > ENTRIES_SHOWN_MAX ? cut : lines };
 }
 
 /** A line for each remedy. */

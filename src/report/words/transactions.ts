@@ -4,13 +4,13 @@ import {
   type CheckerResult,
   type DependencyView,
   readable,
+  type Step,
   type TransactionsEvidence,
   type TransactionView,
 } from '../../core/index.ts';
 import { parseConsistencyLevels, summarySentences } from '../../findings/index.ts';
 
-/** A numbered step of a finding, or a line between such steps. */
-export type Step = string | { readonly unnumbered: string };
+export type { Step };
 
 /** Each transaction with its steps, each dependency, and the conclusion. `who` says where a transaction ran. */
 export function stepsOfTransactions(

@@ -14,6 +14,7 @@ import {
   type Plan,
   type ResolvedSystem,
   requiredScriptOf,
+  type ScenarioResult,
   type Script,
   type ServicePlan,
   type Span,
@@ -110,9 +111,14 @@ export class RunFaults {
     return this.#waitsFor === undefined ? this.#runner.playing : undefined;
   }
 
+  /** The results of the scenarios that had ended by this time, except the named ones. */
+  scenariosEndedBy(untilMs: Ms, except: ReadonlySet<string>): ScenarioResult[] {
+    return this.#runner.cases.flatMap((each) => (except.has(each.scenario.name) ? [] : (each.resultUntil(untilMs) ?? [])));
+  }
+
   /** What keeps the load from ending, as the end of the sentence "It goes on past the time limit". */
   get waitsFor(): string {
-    return this.#waitsFor ?? (this.#runner.isInOvertime ? 'for open goals' : 'to finish the scenarios');
+    return this.#waitsFor ?? (this.#runner.isInOvertime ? 'for what is not tested yet' : 'to finish the scenarios');
   }
 
   /** Calls `done` when the load may end, unless `stop` was called. A step may wait for the load's first message. */

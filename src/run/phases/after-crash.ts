@@ -77,7 +77,15 @@ export function phasesAfterCrash(before: BeforeCrash): typeof drivePhases {
           reportsRoles: false,
         } as const;
         const fail = (error: unknown): void => recovery.end(error);
-        begun({ interrupt: fail, fail, endLoad: () => {}, lagged: () => {}, progress: () => progress, isUndisturbed: () => false });
+        begun({
+          interrupt: fail,
+          fail,
+          endLoad: () => {},
+          lagged: () => {},
+          progress: () => progress,
+          scenariosEndedBy: () => undefined,
+          isUndisturbed: () => false,
+        });
         recovery.run().then(() => recovery.end(), fail);
       },
       (error) => done(result !== undefined && error === undefined ? result : brokenResult(error, 'the run did not come to its end')),

@@ -47,6 +47,7 @@ import { Activity, seesLinks } from '../goals/activity.ts';
 import type { LoadCounts } from '../goals/load-counts.ts';
 import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
+import type { ScenariosSoFar } from '../record/ended-scenarios.ts';
 import { hadEffect, type ServiceRecord } from '../record/figures.ts';
 import { stoppedOnViolation } from '../record/load-watch.ts';
 import { timesUnableToServe, timesWithoutLoad } from '../record/unable-to-serve.ts';
@@ -107,7 +108,7 @@ export interface PhaseProgress {
   readonly faults: readonly string[];
   /** The scenario that runs now. */
   readonly scenario?: string | undefined;
-  /** Why the load goes on after its time limit: `for open goals`. */
+  /** Why the load goes on after its time limit: `to finish the scenarios`. */
   readonly overtime?: string | undefined;
   /** The time limit; undefined if `leftMs` is. */
   readonly totalMs: number | undefined;
@@ -126,6 +127,8 @@ export interface RunPhases {
   /** Records that the harness was late. Its nodes share the machine, so they may have stood still too, as in a `pause`. */
   lagged(lag: { readonly fromMs: Ms; readonly toMs: Ms }): void;
   progress(): PhaseProgress;
+  /** What the figures of the scenarios need that had ended by this time, except the named ones. Undefined if there are none. */
+  scenariosEndedBy(untilMs: Ms, except: ReadonlySet<string>): ScenariosSoFar | undefined;
   /** Whether no fault has begun so far, and no node has ended. */
   isUndisturbed(): boolean;
 }
@@ -429,6 +432,15 @@ class Phases implements RunPhases {
       leader: this.#nemesis.leader(),
       reportsRoles: system.services.some(({ observation }) => observation.observe !== undefined) || readsStatus(system),
     };
+  }
+
+  scenariosEndedBy(untilMs: Ms, except: ReadonlySet<string>): ScenariosSoFar | undefined {
+    const scenarios = this.#faults.scenariosEndedBy(untilMs, except);
+    if (scenarios.length === 0) return undefined;
+    const faults = this.#nemesis.reports();
+    const { plan, decisions, cluster } = this.#options;
+    const dialled = seesLinks(plan) ? cluster.links.used() : undefined;
+    return { scenarios, faults, service: this.#serviceRecord(decisions.toPlan(), faults, dialled) };
   }
 
   isUndisturbed(): boolean {

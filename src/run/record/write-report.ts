@@ -16,7 +16,7 @@ import {
   type TraceEvent,
   type TraceItem,
 } from '../../core/index.ts';
-import { anomalyKindOf, findingsInOrder, outlineViolation, transactionsOf } from '../../findings/index.ts';
+import { anomalyKindOf, outlineFindings, transactionsOf } from '../../findings/index.ts';
 import {
   collectReport,
   type ExportFormat,
@@ -25,6 +25,7 @@ import {
   type ReportSource,
   renderReport,
   stepsOfFindings,
+  tellFindings,
 } from '../../report/index.ts';
 import { openRun, type RunReader } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
@@ -50,29 +51,26 @@ export function buildReport(input: ReportInput): string {
 type Steps = Readonly<ReturnType<typeof stepsOfFindings>>;
 
 /** A run is printed to the terminal and to a file, and its folder is read only once for both. */
-const stepsByRun = new WeakMap<RunVerdict | RunSummary, Steps>();
+const stepsByRun = new WeakMap<RunVerdict, Steps>();
 
 /** The steps that the page of a run shows for each finding, read from the run's folder. Empty if the folder cannot be read. */
-export function stepsOf(run: RunVerdict | RunSummary): Steps {
+export function stepsOf(run: RunVerdict): Steps {
   return getOrInsert(stepsByRun, run, () => readSteps(run));
 }
 
-/** Of those steps, the ones of the run's first finding and of its harm. */
-export function toldStepsOf(run: RunSummary): Record<'first' | 'harm', Steps[number]> {
-  const steps = stepsOf(run);
-  const { dir } = run;
-  if (dir === undefined || steps.length === 0) return { first: [], harm: [] };
-  const results = orUndefined(() => openRun(dir, parsePlan).verdict())?.results ?? {};
-  const harm = outlineViolation(results)?.harm?.finding;
-  return { first: steps[0] ?? [], harm: steps[findingsInOrder(results).findIndex(({ finding }) => finding === harm)] ?? [] };
+/** Adds the stories of its findings to a run with a violation. The folder of a merged run may be on another machine. */
+export function withStoriesOfRun(run: RunSummary): RunSummary {
+  const { dir, stories, outcome } = run;
+  if (dir === undefined || stories !== undefined || outcome !== 'violation') return run;
+  const verdict = orUndefined(() => openRun(dir, parsePlan).verdict());
+  const told = verdict === undefined ? [] : tellFindings(verdict, stepsOf({ ...verdict, dir }));
+  return told.length === 0 ? run : { ...run, stories: told };
 }
 
-function readSteps(run: RunVerdict | RunSummary): Steps {
-  if (run.dir === undefined || !('results' in run ? hasSteps(run) : run.leading !== undefined)) return [];
+function readSteps(verdict: RunVerdict): Steps {
+  if (verdict.dir === undefined || !hasSteps(verdict)) return [];
   try {
-    const reader = openRun(run.dir, parsePlan);
-    const verdict = 'results' in run ? run : reader.verdict();
-    if (verdict === undefined || !hasSteps(verdict)) return [];
+    const reader = openRun(verdict.dir, parsePlan);
     const source = readReportSource({ plan: reader.plan, verdict, history: reader.history(), reader });
     return stepsOfFindings(collectReport({ ...source, isForPage: false }));
   } catch {
@@ -83,9 +81,9 @@ function readSteps(run: RunVerdict | RunSummary): Steps {
 
 /** Only anomalies have steps. */
 function hasSteps({ results }: RunVerdict): boolean {
-  const outline = outlineViolation(results);
-  const { finding = {} } = outline?.harm ?? outline?.first ?? {};
-  return (anomalyKindOf(finding) ?? transactionsOf(finding)) !== undefined;
+  return outlineFindings(results).some(
+    ({ first, harm = first }) => (anomalyKindOf(harm.finding) ?? transactionsOf(harm.finding)) !== undefined,
+  );
 }
 
 function readReportSource({ plan, verdict, history, reader }: ReportInput): ReportSource {

@@ -151,7 +151,7 @@ async function checkFolders(
   );
   const suite = [...new Set(verdicts.map(({ plan }) => plan))].join(', ');
   // The check of a history file does not wait for this module.
-  const { ungatedOverview } = await import('../../../campaign/index.ts');
+  const { toldCampaign, ungatedOverview } = await import('../../../campaign/index.ts');
   const summary = summarizeAll(verdicts.map(withoutMissingReport));
   const document: CampaignDocument = {
     summary: { ...summary, ...ungatedOverview(summary.runs, summary.outcome) },
@@ -162,7 +162,10 @@ async function checkFolders(
   const { verbose } = options;
   const fileText = (): string =>
     `${verdicts.map((verdict) => formatVerdict(verdict, { ...missingReportHint(verdict), stepsOf, verbose })).join('\n')}\n`;
-  return emitCampaign(reporters, document, { fileText, ...(isOnOutput(reporters, 'text') ? { summary: escapeForLog(fileText()) } : {}) });
+  return emitCampaign(reporters, toldCampaign(document), {
+    fileText,
+    ...(isOnOutput(reporters, 'text') ? { summary: escapeForLog(fileText()) } : {}),
+  });
 }
 
 function withoutMissingReport(verdict: RunVerdict): RunVerdict {

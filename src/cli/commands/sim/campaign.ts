@@ -11,7 +11,7 @@ import {
 } from '../../../campaign/index.ts';
 import { defined } from '../../../core/index.ts';
 import { type CampaignReport, formatCampaign, quote } from '../../../report/index.ts';
-import { busyJobsOf } from '../../../run/index.ts';
+import { busyJobsOf, withStoriesOfRun } from '../../../run/index.ts';
 import { countSeeds, type SuiteEntry } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
 import { exactGrepPattern, measureAnew, partOf, scenarioBaseCommand, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
@@ -98,7 +98,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const hasPage = report.seedCount > 1 && (shard !== undefined || hasFolders);
   const summary = { ...result.summary, rates: report.rates };
   return await output.end({ ...result, summary, reasons: report.reasons, listed }, hasPage, ({ page }) => {
-    const shown = withRelativeDirs({ ...report, ...defined({ page }) });
+    const shown = forTerminal({ ...report, ...defined({ page }) });
     return formatCampaignTexts((options) => formatCampaign(shown, options) + missedBugHint(flags.bug, shown), flags.verbose);
   });
 }
@@ -118,12 +118,13 @@ function withoutResourceLimits(entries: readonly SuiteEntry[]): SuiteEntry[] {
 }
 
 /** Folders are shown relative to the working folder. */
-function withRelativeDirs(report: CampaignReport): CampaignReport {
+/** With the stories of the first failing seed, and with short paths. */
+function forTerminal(report: CampaignReport): CampaignReport {
   const { first, others } = report;
   return {
     ...report,
     others: others.map(withRelativeDir),
-    ...(first === undefined ? {} : { first: { ...first, run: withRelativeDir(first.run) } }),
+    ...(first === undefined ? {} : { first: { ...first, run: withRelativeDir(withStoriesOfRun(first.run)) } }),
   };
 }
 
