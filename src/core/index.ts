@@ -52,6 +52,7 @@ export * from './integers.ts';
 export * from './invariants.ts';
 export * from './json.ts';
 export * from './known.ts';
+export * from './known-text.ts';
 export * from './link-effects.ts';
 export * from './links.ts';
 export * from './operation.ts';

@@ -4,12 +4,13 @@
  * line and column, the expected and the actual value, and the name that was probably meant.
  */
 
+export { addKnownEntries } from './add-known.ts';
 export { attachJsonSchema, readAttachFile } from './attach-file.ts';
 export { defaultRatios } from './build-entry.ts';
 export { reservedNames } from './check-steps.ts';
 export { isPlanFile, nestingProblem, readInputFile, readInputText } from './input-file.ts';
 export { problemsOf } from './issues.ts';
-export { readKnownFindings } from './known-findings.ts';
+export { parseKnownList, readKnownFindings } from './known-findings.ts';
 export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, suiteWorldError, systemsOfSuite } from './load-suite.ts';
 export { parseFault, parsePlan, planFaultError } from './parse-plan.ts';
 export { findPlanFiles, namesPlans } from './plan-files.ts';

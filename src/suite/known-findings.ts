@@ -1,6 +1,14 @@
 /** Reads the entries of `known`, from a suite or from `--known`. */
 import * as z from 'zod';
-import { badInput, didYouMean, type FindingClassField, findingClassFields, type KnownFinding, messageOf } from '../core/index.ts';
+import {
+  badInput,
+  didYouMean,
+  type FindingClassField,
+  findingClassFields,
+  isJsonObject,
+  type KnownFinding,
+  messageOf,
+} from '../core/index.ts';
 import { readInputFile } from './input-file.ts';
 import { problemsOf } from './issues.ts';
 import { badValue, type Path, type Problem, placeProblems, readDocument, throwProblems } from './problems.ts';
@@ -18,6 +26,18 @@ export function readKnownFindings(source: string, names: FindingNames): readonly
   }
   const schema = z.object({ known: knownSchema }, { error: 'expected a map with the entries under the key `known`' });
   return parse(readFile(source), source, schema, ({ known }) => knownProblems(known, ['known'], names)).known;
+}
+
+/** The entries at the top of a file that is to get more. The file or its list may be empty. Names are not checked. */
+export function parseKnownList(text: string, file: string): readonly KnownFinding[] {
+  const map = z.object({ known: knownSchema.nullish() }, { error: 'expected a map with the entries under the key `known`' });
+  const { value } = readDocument(text, file);
+  if (value === null) return [];
+  const hasExpect = isJsonObject(value) && value['expect'] !== undefined;
+  const problems = hasExpect
+    ? [badValue(['expect'], 'expected a file without `expect` at its top, where `known` cannot stand beside it')]
+    : [];
+  return parse(text, file, map, () => problems).known ?? [];
 }
 
 export function knownProblemsOfSuite(suite: SuiteFile, names: FindingNames = () => undefined): Problem[] {

@@ -153,7 +153,7 @@ type Yaml = typeof import('yaml');
 let yaml: Yaml | undefined;
 
 /** Loads the library for the first document, because it has many files and commands like `check` read no YAML. */
-function loadYaml(): Yaml {
+export function loadYaml(): Yaml {
   yaml ??= createRequire(import.meta.url)('yaml') as Yaml;
   return yaml;
 }
