@@ -9,6 +9,7 @@ import {
   defined,
   FaultlineError,
   type GatedEntry,
+  orUndefined,
   type RunName,
   type RunSummary,
 } from '../core/index.ts';
@@ -16,12 +17,14 @@ import { type CampaignDocument, collectCampaign, renderCampaign } from '../repor
 import { buildId, toldStepsOf } from '../run/index.ts';
 import {
   campaignPageOf,
+  freeCampaignPage,
   replaceCampaign,
   runFiles,
   type StoredCampaign,
   startBehind,
   writeCampaign,
   writeCampaignPage,
+  writeFailures,
 } from '../store/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
 import { describeLeftRuns } from './campaign-result.ts';
@@ -34,7 +37,10 @@ const NOT_ENDED = 'it did not finish, or is still running';
 
 /** What is known about a campaign before its first run. */
 export interface CampaignIdentity
-  extends Pick<CampaignRecord, 'kind' | 'suite' | 'world' | 'shard' | 'part' | 'continues' | 'definition' | 'selection' | 'rerun'> {
+  extends Pick<
+    CampaignRecord,
+    'kind' | 'suite' | 'world' | 'shard' | 'part' | 'continues' | 'definition' | 'selection' | 'rerun' | 'command'
+  > {
   readonly startedAt: Date;
   readonly gated: readonly GatedEntry[];
   /** The planned runs of this part, in order. */
@@ -72,7 +78,7 @@ export interface CampaignKeeper {
 
 /** Writes the record of a campaign for `merge`, `baseline` and `--last-failed`. The file exists before the first run begins. */
 export function openCampaignRecord(root: string, identity: CampaignIdentity): CampaignKeeper {
-  const { kind, suite, world, shard, part, continues, definition, selection, rerun, gated, planned } = identity;
+  const { kind, suite, world, shard, part, continues, definition, selection, rerun, command, gated, planned } = identity;
   const startedAt = startBehind(root, suite, identity.startedAt);
   const record = (summary: CampaignSummary, left: readonly RunName[], because: string | undefined): CampaignRecord => ({
     format: campaignFormat,
@@ -83,7 +89,7 @@ export function openCampaignRecord(root: string, identity: CampaignIdentity): Ca
     ...defined({ world, shard, part, continues }),
     definition,
     selection,
-    ...defined({ rerun }),
+    ...defined({ rerun, command }),
     ...(identity.budgetMs === undefined ? { entries: gated, plannedCount: planned.length } : asPlanned(gated, [...summary.runs, ...left])),
     left,
     ...(left.length === 0 || because === undefined ? {} : { leftBecause: because }),
@@ -121,6 +127,34 @@ export function openCampaignRecord(root: string, identity: CampaignIdentity): Ca
       }
     },
   };
+}
+
+/**
+ * Stores the failed runs of a campaign that has no record, for `faultline accept`, next to its page if it has one. If that fails, the folders of the runs can
+ * still be accepted, so it does not throw.
+ */
+export function keepFailures(
+  root: string,
+  page: string | undefined,
+  identity: Omit<CampaignIdentity, 'planned'>,
+  summary: CampaignSummary,
+): void {
+  const { kind, suite, startedAt, definition, selection, command, gated } = identity;
+  const runs = summary.runs.filter(({ outcome }) => outcome !== 'pass');
+  const record: CampaignRecord = {
+    format: campaignFormat,
+    build: buildId(),
+    kind,
+    suite,
+    startedAt: startedAt.toISOString(),
+    definition,
+    selection,
+    ...defined({ command }),
+    ...asPlanned(gated, runs),
+    left: [],
+    summary: { ...summary, runs },
+  };
+  orUndefined(() => writeFailures(page ?? freeCampaignPage(root, record), record));
 }
 
 /** The counts of a record in which exactly these runs were planned. */

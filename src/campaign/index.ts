@@ -6,12 +6,13 @@ export {
   type CampaignKeeper,
   hashCampaignDefinition,
   keepCampaignPage,
+  keepFailures,
   openCampaignRecord,
   rebuildCampaignPage,
   renderCampaignPage,
   selectionOf,
 } from './campaign-record.ts';
-export { type CampaignResult, type CountedCampaign, campaignOf, ungatedOverview } from './campaign-result.ts';
+export { type CampaignResult, type CountedCampaign, campaignOf, describeLeftRuns, ungatedOverview } from './campaign-result.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
 export { deepSeedOf } from './explore/deep.ts';
 export {

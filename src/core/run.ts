@@ -242,6 +242,8 @@ export interface CampaignRecord {
    * for how many these are, `{shard}` for a single number, `{count}` for the number of all shards, `{results}` for a results folder.
    */
   readonly rerun?: string;
+  /** The command that runs the whole campaign again. Absent in records of earlier releases, and where the command of its run does that. */
+  readonly command?: string;
   /** Folders of runs are relative to the results folder that contains this file. */
   readonly summary: CampaignSummary;
 }

@@ -83,5 +83,6 @@ const record = z.object({
   plannedCount: number,
   left: z.array(z.object({ plan: text, seed: number })),
   leftBecause: text.optional(),
+  command: text.optional(),
   summary,
 });

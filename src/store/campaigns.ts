@@ -23,6 +23,11 @@ import { createAtomically, orUnwritable, parseRunName, writeAtomically } from '.
 const ending = '.campaign.json';
 /** The campaign's page, next to its file; `sim` may write a page without a file. */
 const pageEnding = '.campaign.html';
+/**
+ * In place of a file, `sim` writes its failed runs, in the same format. `merge` must not read them, because a later
+ * campaign that passed leaves nothing.
+ */
+const failuresEnding = '.failures.json';
 /** Maximum number of campaigns of one suite that end in the same millisecond. */
 const SUFFIX_MAX = 1000;
 
@@ -95,6 +100,27 @@ export function writeCampaignPage(file: string, html: string): void {
   });
 }
 
+/** Writes the failed runs of a campaign that has no file. `page`: the path of its page, which need not exist. */
+export function writeFailures(page: string, record: CampaignRecord): void {
+  writeAtomically(failuresOf(page), serializeCampaign(dirname(dirname(page)), record));
+}
+
+function failuresOf(page: string): string {
+  return page.slice(0, -pageEnding.length) + failuresEnding;
+}
+
+/** Like `findCampaign`, and also finds the failed runs of `sim`, by their file or their page. */
+export function findCampaignOrFailures(reference: string): StoredCampaign | undefined {
+  const file = resolve(reference.endsWith(pageEnding) ? failuresOf(reference) : reference);
+  return file.endsWith(failuresEnding) && existsSync(file) ? readCampaign(file, dirname(dirname(file))) : findCampaign(reference);
+}
+
+/** The newest campaigns, with the failed runs of `sim`. Each is read when it is needed. */
+export function* newestCampaigns(root: string, count: number): Generator<StoredCampaign> {
+  const files = [...filesIn(root), ...filesIn(root, failuresEnding)].sort((a, b) => (basename(a) < basename(b) ? 1 : -1));
+  for (const file of files.slice(0, count)) yield readCampaign(file, resolve(root));
+}
+
 /** The campaign pages in a results folder, with the suite's name and the file name, newest first. */
 export function listCampaignPages(root: string): { readonly suite: string; readonly name: string }[] {
   return filesIn(root, pageEnding)
@@ -125,11 +151,13 @@ export function readCampaigns(root: string): StoredCampaign[] {
 export function cleanCampaigns(root: string, keep: number): void {
   // The names begin with the time. A page belongs to a campaign file, or to a campaign that wrote only a page.
   const pages = filesIn(root, pageEnding);
-  const files = [...new Set([...filesIn(root).map(campaignPageOf), ...pages])];
+  const ofFailures = filesIn(root, failuresEnding).map((file) => file.slice(0, -failuresEnding.length) + pageEnding);
+  const files = [...new Set([...filesIn(root).map(campaignPageOf), ...pages, ...ofFailures])];
   const byTime = files.sort((a, b) => (basename(a) < basename(b) ? 1 : -1));
   for (const file of byTime.slice(keep)) {
     rmSync(file, { force: true });
     rmSync(file.slice(0, -pageEnding.length) + ending, { force: true });
+    rmSync(failuresOf(file), { force: true });
     if (namesIn(dirname(file)).length === 0) rmdirSync(dirname(file));
   }
 }

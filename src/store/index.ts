@@ -6,6 +6,7 @@
  *     <root>/latest -> the newest
  *     <root>/<suite>/<time>.campaign.json              the results of all runs of one command
  *     <root>/<suite>/<time>.campaign.html              the page of these runs, if there are several
+ *     <root>/<suite>/<time>.failures.json              the failed runs of `sim`, which writes no campaign file unless it is a shard
  *
  * Each run creates a new folder and never changes an earlier one. A folder contains `running.json` while its harness is alive.
  */
@@ -13,15 +14,18 @@ export {
   campaignPageOf,
   cleanCampaigns,
   findCampaign,
+  findCampaignOrFailures,
   freeCampaignPage,
   hasCampaigns,
   listCampaignPages,
+  newestCampaigns,
   readCampaigns,
   replaceCampaign,
   type StoredCampaign,
   startBehind,
   writeCampaign,
   writeCampaignPage,
+  writeFailures,
 } from './campaigns.ts';
 export { createRun, createSearchFolder, pointLatest, type RunWriter } from './create-run.ts';
 export { isRunning, parseRunName, runFiles, temporaryBeside, writeAll, writeAtomically } from './files.ts';

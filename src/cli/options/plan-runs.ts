@@ -70,7 +70,7 @@ import {
 
 /** Everything that one command runs, and the limits that apply. */
 export interface PlannedCampaign
-  extends Pick<CampaignRecord, 'suite' | 'shard' | 'part' | 'continues' | 'definition' | 'selection' | 'rerun'> {
+  extends Pick<CampaignRecord, 'suite' | 'shard' | 'part' | 'continues' | 'definition' | 'selection' | 'rerun' | 'command'> {
   readonly file?: string;
   readonly runs: readonly PlannedRun[];
   /** With `--budget`: its time, and the runs that follow `runs` until it is over. */
@@ -168,7 +168,12 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     ['--repeat', repeat],
     ...variables(flags),
   ] as const;
+  // The scenarios of an entry without seeds share a drawn one.
+  const [onlySeed, anotherSeed] = new Set(jobs.map(({ seed }) => seed));
+  const isDrawn = anotherSeed === undefined && jobs.every(({ entry }) => (seeds ?? entry.seeds) === undefined);
+  const drawn = budgetMs === undefined ? (['--seed', isDrawn ? onlySeed : undefined] as const) : (['--budget', flags.budget] as const);
   return {
+    command: `npx faultline run ${sameArguments(paths, flags, [...ofShards, drawn])}${stopOption(flags)}`,
     suite: subject.name,
     ...defined({ file: subject.file, passHint: subject.passHint }),
     runs: jobs.map(runOf),

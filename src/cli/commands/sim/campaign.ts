@@ -3,13 +3,14 @@
 import {
   gatedEntries,
   hashCampaignDefinition,
+  keepFailures,
   runCampaign,
   type SimJob,
   selectionOf,
   simPreset,
   strategyOfSeed,
 } from '../../../campaign/index.ts';
-import { defined } from '../../../core/index.ts';
+import { defined, type RunSummary } from '../../../core/index.ts';
 import { type CampaignReport, formatCampaign, quote } from '../../../report/index.ts';
 import { busyJobsOf } from '../../../run/index.ts';
 import { countSeeds, type SuiteEntry } from '../../../suite/index.ts';
@@ -53,6 +54,11 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   };
   const scenarioBase = (job: SimJob): string | undefined =>
     scenarioBaseCommand(suite === undefined ? [] : [suite], { ...flags, world: 'simulated' }, subject.entries, jobOf(job), 'simulated');
+  // Unlike a replay, this command reads the known findings of the suite.
+  const withRunCommand = (run: RunSummary): RunSummary => {
+    const entry = entries.findIndex(({ name }) => name === run.plan);
+    return entry < 0 ? run : { ...run, reproduce: reproduce({ entry, seed: run.seed }, undefined) };
+  };
   const gated = gatedEntries(entries, {
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
     world: 'simulated',
@@ -65,13 +71,15 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     entries.map(({ seeds: _, ...entry }) => entry),
     { kind: 'sim', strategy, seeds: allSeeds },
   );
+  const selected = [['--seeds', flags.seed], ...selectionArguments(flags)] as const;
   const identity = {
     suite: subject.name,
     gated,
     definition,
     selection: selectionOf(definition, allSeeds),
     ...defined({ shard, file: subject.file, passHint: subject.passHint, part: partOf(flags, '--seeds', [['--budget', flags.budget]]) }),
-    rerun: rerunTemplate(`sim${ending} ${sameArguments(suite, flags, [['--seeds', flags.seed], ...selectionArguments(flags)])}`),
+    rerun: rerunTemplate(`sim${ending} ${sameArguments(suite, flags, selected)}`),
+    command: `npx faultline sim ${sameArguments(suite, flags, [...selected, ['--budget', flags.budget]])}${ending}`,
   };
   const output = new CampaignOutput({ kind: 'sim', ...identity }, flags, reporters);
   // Only a shard has a record: a whole campaign that passed leaves no file, so a merge would count an older failure instead.
@@ -98,6 +106,10 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const hasPage = report.seedCount > 1 && (shard !== undefined || hasFolders);
   const summary = { ...result.summary, rates: report.rates };
   return await output.end({ ...result, summary, reasons: report.reasons, listed }, hasPage, ({ page }) => {
+    if (hasFolders && shard === undefined) {
+      const failures = { ...summary, reasons: result.reasons, runs: listed.runs.map(withRunCommand) };
+      keepFailures(flags.results, page, { kind: 'sim', ...identity, startedAt: output.startedAt }, failures);
+    }
     const shown = withRelativeDirs({ ...report, ...defined({ page }) });
     return formatCampaignTexts((options) => formatCampaign(shown, options) + missedBugHint(flags.bug, shown), flags.verbose);
   });
