@@ -19,6 +19,7 @@ const common: Readonly<Record<string, string>> = {
   read: 'an operation of workloads',
   message: 'what nodes exchange, and the text of a finding',
   request: 'what clients send',
+  accept: 'the command that makes findings known',
   reply: 'what answers a request on any connection; a reset can lose it',
   index: 'a place in a list',
   role: 'what a node reports of itself',

@@ -44,6 +44,12 @@ const commands: readonly CommandEntry[] = [
     load: async () => (await import('./commands/shrink.ts')).shrinkCommand,
   },
   {
+    name: 'accept',
+    arguments: '[result...]',
+    description: 'add the findings of a run or campaign to the known findings',
+    load: async () => (await import('./commands/accept/command.ts')).acceptCommand,
+  },
+  {
     name: 'check',
     arguments: '<path...>',
     description: 'check recorded runs again, or history and trace files',

@@ -2,6 +2,7 @@
  * What findings mean: their headlines, their order, their times and causes, and the operations that they cite. Only this module reads the fields of
  * evidence. A new kind of evidence needs its type in `core/evidence.ts`, a file in `kinds/`, a line in `kinds/index.ts` and a view in the report.
  */
+export { acceptableFindings, knownEntryFor, openFieldsOf, whatClassHides } from './acceptance.ts';
 export { adviceFor } from './advice.ts';
 export { describeWhen, nameScenarios, withCircumstances } from './circumstances.ts';
 export { describeClientLoss, nodeToBlame } from './consequences.ts';

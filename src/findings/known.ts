@@ -63,11 +63,13 @@ export function distinctFindings(results: Results, plan: Accepting): DistinctFin
 }
 
 /** Invariants and assertions are judged one by one. Other checkers reason from a state that the finding has spoiled. */
-function whatItHides(checker: string, { rule, invariant, evidence, about }: Finding): string | undefined {
+export function whatItHides(checker: string, finding: Pick<Finding, 'rule' | 'invariant' | 'evidence' | 'about'>): string | undefined {
+  const { rule, invariant, evidence, about } = finding;
   if (about?.mayHide !== undefined) return about.mayHide;
   if (invariant !== undefined) return undefined;
   if (rule === 'not-linearizable') return 'other anomalies on the keys that are no longer linearizable';
   if (evidence?.['type'] === 'transactions') return 'other cycles among the same transactions, and anomalies that only a search finds';
+  if (checker === 'crash-points') return 'other causes of failures at the same points, and the same cause in other files';
   if (checker === 'crashes') return 'crashes that have another cause';
   return `other findings of ${checker} about the same nodes or data`;
 }
