@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { type CampaignSummary, isKnown } from '../../../src/core/index.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
 
 let folder: ReturnType<typeof makeFolder>;
@@ -27,20 +28,24 @@ nemesis: { scenarios: true, faults: [partition-leader, partition-halves, kill-le
 const run = (...more: string[]) => cli('run', 'gate.yaml', '--world', 'simulated', ...more);
 
 it.each([
-  ['stale-read', 'ack-before-fsync'],
-  ['ack-before-fsync', 'truncate-on-every-append'],
+  ['stale-read', 'ack-before-fsync', 'append-durability'],
+  ['ack-before-fsync', 'truncate-on-every-append', 'truncation'],
   // A hang.
-  ['lost-entries-not-repeated', 'stale-read'],
+  ['lost-entries-not-repeated', 'stale-read', 'read-unconfirmed'],
   // A crash.
-  ['rollback-to-commit', 'stale-read'],
+  ['rollback-to-commit', 'stale-read', 'read-unconfirmed'],
   // Its runs find more when they go on.
-  ['log-not-compared', 'ack-before-fsync'],
-])('five seeds pass with %s, and fail with %s too', { timeout: 600_000 }, async (bug, added) => {
+  ['log-not-compared', 'ack-before-fsync', 'append-durability'],
+])('five seeds pass with %s, and fail with %s too', { timeout: 600_000 }, async (bug, added, rule) => {
   writeSuite(suite);
   expect((await run('--bug', bug)).code).toBe(1);
   expect(await cli('accept', '--reason', 'later')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Added/) });
   expect((await run('--bug', bug)).code).toBe(0);
-  expect((await run('--bug', bug, '--bug', added, '--bail')).code).toBe(1);
+  // A node can have only one bug.
+  const both = await run('--bug', `${bug}@n1`, '--bug', `${bug}@n2`, '--bug', `${added}@n3`, '--reporter', 'json');
+  const { findings = [] }: CampaignSummary = JSON.parse(both.stdout);
+  expect(both.code).toBe(1);
+  expect(findings.filter((finding) => !isKnown(finding)).map((finding) => finding.rule)).toContain(rule);
 });
 
 it('accepts no further finding if the suite has changed since the run', { timeout: 600_000 }, async () => {
