@@ -187,7 +187,7 @@ export function toldCampaign<Document extends Pick<CampaignDocument, 'summary' |
 export function renderCampaignPage(document: CampaignDocument, file: string): string {
   const from = dirname(resolve(file));
   const linkOf = ({ dir }: RunSummary): string | undefined => (dir === undefined ? undefined : linkTo(from, dir));
-  return renderCampaign(collectCampaign(toldCampaign(document), { linkOf }));
+  return renderCampaign(collectCampaign({ ...toldCampaign(document), page: relative('', file) }, { linkOf }));
 }
 
 /**

@@ -16,7 +16,7 @@ export function formatKnownEntryAsJson(entry: KnownFinding): string {
 }
 
 /** `checker: crashes, rule: node-died`. */
-function formatClassFields(found: Partial<FindingClass>): string {
+export function formatClassFields(found: Partial<FindingClass>): string {
   const given = findingClassFields.filter((field) => found[field] !== undefined);
   return given.map((field) => `${field}: ${formatName(found[field] ?? '')}`).join(', ');
 }

@@ -21,7 +21,7 @@ describe('GitHub annotations', () => {
     const died = { outcome: 'violation', headline: 'n2 died', leading: { checker: 'crashes', rule: 'node-died' } } as const;
     const annotations = lines(makeCampaign('violation', [lost, died, lost, died, { outcome: 'inconclusive', explanation: 'Why.' }, {}]));
     expect(annotations).toHaveLength(3);
-    expect(annotations[0]).toContain('nightly-kv seed 1: A write was lost%0Aagain: ');
+    expect(annotations[0]).toContain('nightly-kv seed 1: A write was lost%0Athe same in 1 more run%0Aagain: ');
     expect(annotations[1]).toMatch(/^::error .*title=nightly-kv seed 2%3A violation::n2 died%0Athe same in 1 more run%0Aagain: /);
     expect(annotations[2]).toMatch(/^::warning .*title=nightly-kv seed 5%3A inconclusive::Why\.%0Aagain: /);
   });
@@ -80,12 +80,13 @@ describe('GitHub annotations', () => {
 
 describe('the step summary', () => {
   it('is the complete Markdown if it fits', () => {
-    expect(stepSummary(makeCampaign('pass', [{}]), 0)).toContain('| ✅ | nightly-kv seed 1 | pass |');
+    expect(stepSummary(makeCampaign('pass', [{}, {}]), 0)).toContain('| ✅ | nightly-kv seed 1 | pass |');
   });
 
   it('is cut at a line end if it is too long, with a notice', () => {
-    const runs = Array.from({ length: 20 }, () => ({
+    const runs = Array.from({ length: 20 }, (_, i) => ({
       outcome: 'violation' as const,
+      leading: { checker: 'a', rule: `rule-${i}` },
       explanation: '`<&'.repeat(600),
       reproduce: 'x'.repeat(60_000),
     }));

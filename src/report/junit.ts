@@ -17,6 +17,7 @@ import {
   nameRun,
   nextStepCommands,
   type Overview,
+  overviewOfCampaign,
   overviewRows,
   readable,
   stateOfRun,
@@ -40,7 +41,7 @@ export function renderJunit(document: CampaignDocument): string {
   if (summary.gate !== undefined) suites.push({ name: 'gate', cases: summary.gate.map(caseOfLimit) });
   const bad = suites.some(({ cases }) => cases.some(({ kind }) => kind === 'failure' || kind === 'error'));
   if (summary.exitCode !== 0 && !bad) suites.push({ name: suite, cases: [caseOfCampaign(document)] });
-  const elements = suites.map((each, id) => elementOf(each, id, startedAt, id === 0 ? overviewTexts(summary) : []));
+  const elements = suites.map((each, id) => elementOf(each, id, startedAt, id === 0 ? overviewTexts(overviewOfCampaign(document)) : []));
   return renderXml({
     name: 'testsuites',
     attributes: { name: suite, ...counts(suites.flatMap(({ cases }) => cases)) },

@@ -32,7 +32,7 @@ describe('Markdown', () => {
       plan: hostileText,
       reproduce: '```\n# not a heading',
     } as const;
-    const text = renderMarkdown(makeCampaign('violation', [run], { suite: hostileText, reasons: [hostileText] }));
+    const text = renderMarkdown(makeCampaign('violation', [run, {}], { suite: hostileText, reasons: [hostileText] }));
     expect(text).not.toContain('<script>');
     expect(text).not.toContain('<!--');
     expect(text).toContain('````\n```\n# not a heading\n````');
@@ -49,7 +49,7 @@ describe('Markdown', () => {
       ),
     );
     expect(text).toContain('and 2,900 more');
-    expect(text).toContain('2,980 more runs did not pass.');
+    expect(text).toContain('and the same in 2,999 more runs.');
     expect(text.length).toBeLessThan(50_000);
   });
 });

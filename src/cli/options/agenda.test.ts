@@ -72,7 +72,7 @@ const agendaIn = (expansion: Expansion): Agenda => agendaOf(subjectOf(expansion)
 
 /** The commands of a user who does what the advice says: one for each way that it names. */
 function following(advice: string, { system, suite, flags }: Command): Command[] {
-  const says = (text: string): boolean => advice.includes(text);
+  const says = (text: string): boolean => advice.toLowerCase().includes(text.toLowerCase());
   const commands: Command[] = [];
   // `--world namespaces` would start this process again. No agenda depends on it.
   const [, scenario] = /--scenario ([\w-]+)/.exec(advice) ?? [];
@@ -81,7 +81,7 @@ function following(advice: string, { system, suite, flags }: Command): Command[]
     const explore = says('without any --explore') ? undefined : flags.explore;
     commands.push({ system, suite, flags: { ...flags, scenario, nemesis, explore } });
   }
-  const [, timeLimit] = /raise the time limit to ([\d.]+) s/.exec(advice) ?? [];
+  const [, timeLimit] = /raise the time limit to ([\d.]+) s/i.exec(advice) ?? [];
   if (!says(', or use') && !says('add partition')) return commands;
   const changed = suite && {
     ...suite,
@@ -150,16 +150,16 @@ it.each<[string, Command, string, string]>([
     'repeated-stalls',
     { system: cached, suite: { nemesis: { scenarios: true, faults: ['kill', 'partition'] } }, flags: {} },
     'named-faults',
-    'For the other scenarios, remove `nemesis.faults`, or use --scenario all',
+    'Remove `nemesis.faults`, or use --scenario all',
   ],
   [
     'dependency-down',
     { system: cached, suite: { nemesis: { scenarios: true, interval: '3s' } }, flags: {} },
     'interval',
-    'For the scenarios, remove `nemesis.interval`, or use --scenario all',
+    'Remove `nemesis.interval`, or use --scenario all',
   ],
-  ['fresh-commit', { system: 'raft', flags: { nemesis: 'partition' } }, 'nemesis-option', 'For the scenarios, use --scenario all'],
-  ['lagging-voter', { system: 'raft', flags: {} }, 'not-default', 'For the other scenarios, use --scenario all'],
+  ['fresh-commit', { system: 'raft', flags: { nemesis: 'partition' } }, 'nemesis-option', 'Use --scenario all'],
+  ['lagging-voter', { system: 'raft', flags: {} }, 'not-default', 'Use --scenario all'],
 ])('says why it leaves %s out', async (name, command, reason, advice) => {
   const expansion = await expansionOf(command);
   const agenda = agendaIn(expansion);

@@ -28,7 +28,7 @@ describe('the headline and the groups of a campaign', () => {
   it('begin with the headline of the run with the worst finding', () => {
     const page = pageOf(makeCampaign('violation', [{}, twoLeaders(2), twoLeaders(3), stale(4, 'k9'), stale(5, 'k1')]));
     expect(page.headline).toBe('Stale read: a read of k9 saw an old value, in nightly-kv seed 4, and the same in 1 more run');
-    expect(page.lede).toEqual(['4 of 5 runs found a violation, with 2 kinds of first findings.']);
+    expect(page.lede).toEqual(['4 of 5 runs found a violation.']);
     expect(page.overview[0]?.lines).toEqual(page.groups.map(({ title, count }) => `${title} (in ${count} runs)`));
   });
 
@@ -71,7 +71,7 @@ describe('the headline and the groups of a campaign', () => {
     const document = makeCampaign('violation', runs);
     const page = pageOf({ ...document, summary: { ...document.summary, findings } });
     expect(page.groups.map((group) => group.later)).toEqual([['Stale read (this kind in 2 of these 3 runs)']]);
-    expect(page.lede).toEqual(['3 of 3 runs found a violation, each with the same kind of first finding.']);
+    expect(page.lede).toEqual(['3 of 3 runs found a violation.']);
     expect(page.overview.map(({ label }) => label)).toEqual(['to accept']);
   });
 
@@ -243,7 +243,7 @@ describe('the page of a campaign', () => {
     expect(page.groups.map(({ count }) => count)).toEqual([1000]);
     expect(page.entries.find(({ name }) => name === 'other')?.ran).toBe(1);
     expect(page.coverage).toMatchObject({ rules: [{ name: 'monotonic', runs: 20_000 }], measuredRuns: 20_000 });
-    expect(page.lede[0]).toBe('1,000 of 21,001 runs found a violation, each with the same kind of first finding.');
+    expect(page.lede[0]).toBe('1,000 of 21,001 runs found a violation.');
     expect(formatRuns(document, { color: false })).toMatch(
       /in 1,000 of 21,001 runs[\s\S]*and the same in 999 more runs[\s\S]*21,001: 1,000 with a violation, 20,001 pass/,
     );

@@ -18,6 +18,7 @@ import {
   type OverviewRow,
   oneLine,
   outcomeTitle,
+  overviewOfCampaign,
   overviewRows,
   plural,
   runStates,
@@ -84,9 +85,9 @@ export function collectCampaign(document: CampaignDocument, { linkOf }: CollectO
 }
 
 /** Lists the groups with the counts that they have below, and then the findings that no group shows. */
-function buildCampaignOverview({ summary }: CampaignDocument, groups: readonly Problem[]): OverviewRow[] {
+function buildCampaignOverview(document: CampaignDocument, groups: readonly Problem[]): OverviewRow[] {
   const shownClasses = new Set(groups.flatMap(({ findings }) => findings.flat().map(keyOfClass)));
-  const rows = overviewRows(summary, (finding) => shownClasses.has(keyOfClass(finding)));
+  const rows = overviewRows(overviewOfCampaign(document), (finding) => shownClasses.has(keyOfClass(finding)));
   const violations = groups.filter(({ state }) => state === 'violation');
   if (violations.length < 2) return rows;
   const lines = violations.map(({ title, count }) => `${title} (in ${plural(count, 'run')})`);

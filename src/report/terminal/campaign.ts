@@ -28,6 +28,7 @@ import {
   oneLine,
   openingOfFailure,
   outcomeTitle,
+  overviewOfCampaign,
   overviewRows,
   plural,
   type RunState,
@@ -98,7 +99,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
       labeled('runs', [`${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${ofShard}`]),
     ),
     block('count', labeled('load', only === undefined ? [] : [describeLoadFigures(only)])),
-    ...testedBlocks(summary, faults, options, told),
+    ...testedBlocks({ ...summary, ...overviewOfCampaign(document) }, faults, options, told),
     block('detail', [...sometimesLine(summary.sometimes, options), ...helpLines(outcome)]),
     ...(document.rerun ?? []).map((command) => block('command', [`  run missing ${colors.bold(readable(command))}`])),
     block('command', page === undefined ? [] : [pageLine(page, colors)]),
@@ -176,7 +177,7 @@ function problemParts(problems: readonly Problem[], options: TerminalOptions): P
     const { run, state, title, seenIn, related } = problem;
     const story = run.stories === undefined ? shortened(problem.story, options) : problem.story;
     if (i > 0) {
-      const again = block('command', labeled('again', [colors.bold(readable(run.reproduce))]));
+      const again = block('furtherCommand', labeled('again', [colors.bold(readable(run.reproduce))]));
       const told = state === 'violation' ? story : { ...story, text: [], log: [] };
       return [...furtherStoryParts(told, options, ` (${readable(seenIn)})`), relatedBlock(related, options), again];
     }
@@ -188,7 +189,7 @@ function problemParts(problems: readonly Problem[], options: TerminalOptions): P
         ...labeled('seen in', [readable(seenIn)]),
       ]),
       block('notes', labeled('scenario', scenarios)),
-      ...storyParts(story, options),
+      ...storyParts(story, options, run.stories === undefined ? 'log' : 'message'),
       gap,
       relatedBlock(related, options),
       // Those of a violation end the summary.

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { type CrashResult, isKnown, type Ms, type RunSummary } from '../../core/index.ts';
 import {
+  acceptCommand,
   crashFindingFacts,
   describeCoverage,
   doubtsOf,
@@ -37,7 +38,7 @@ export function formatCrashSearch(run: RunSummary, shown: (path: string) => stri
       '',
     ]),
     ...overviewBlocks(
-      overviewRows(run, () => true),
+      overviewRows({ ...run, acceptCommand: acceptCommand(shown(dir), run) }, () => true),
       { verbose: true },
     ).flatMap(({ lines }) => lines),
     ...facts('recorded', [plural(operations, 'file operation')]),

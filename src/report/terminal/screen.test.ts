@@ -140,7 +140,7 @@ it('tells when it happened, the first finding, the harm with its steps, the advi
     '',
     '  also found  another kind of finding, which may be a consequence:',
     '              n2 removed an entry',
-    '  ✗ rules      invalid',
+    '',
   ]);
   expect(output).not.toContain('--verbose');
 });

@@ -35,6 +35,7 @@ type BlockKind =
   | 'limits'
   | 'known'
   | 'notes'
+  | 'furtherCommand'
   | 'furtherStory'
   | 'metLimits'
   | 'entries'
@@ -45,10 +46,10 @@ type BlockKind =
 /** The most important first. */
 const shares: Readonly<Record<BlockKind, Share>> = {
   headline: { first: 3, most: 5 },
-  further: { first: 4, most: 6, ofEachLine: 3 },
   command: { first: 4, most: 4, hasWholeLines: true },
-  entries: { first: 5, most: 5, isWhole: true },
   when: { first: 3, most: 7, ofEachLine: 3 },
+  further: { first: 4, most: 6, ofEachLine: 3 },
+  entries: { first: 6, most: 6, isWhole: true },
   message: { first: 3, most: 14, ofEachLine: 6 },
   steps: { first: 13, most: 24, ofEachLine: 4 },
   log: { first: 14, most: 20, ofEachLine: 3 },
@@ -58,6 +59,7 @@ const shares: Readonly<Record<BlockKind, Share>> = {
   limits: { first: 6, most: 12, ofEachLine: 3 },
   known: { first: 2, most: 8, ofEachLine: 2 },
   notes: { first: 2, most: 8, ofEachLine: 2 },
+  furtherCommand: { first: 4, most: 4, hasWholeLines: true },
   furtherStory: { first: 0, most: 10, ofEachLine: 3 },
   metLimits: { first: 1, most: 20 },
   downtime: { first: 1, most: 2 },

@@ -2,6 +2,7 @@ import type { CampaignSummary, GateResult, RunSummary, SimulationRates } from '.
 import { describeFinding } from '../../findings/index.ts';
 import { storyOfSummary } from '../result/index.ts';
 import {
+  acceptCommand,
   brief,
   describeFaultStates,
   describeGate,
@@ -102,7 +103,12 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
     block('count', labeled('violations', first === undefined ? [] : [`${formatCount(report.violationCount)}${broken}`])),
     block('notes', [...labeled('vacuous', vacuous), ...vacuousLines(report, options)]),
     block('count', faultLines(report.faults, options)),
-    ...testedBlocks(report, [], options, first?.run.findings?.slice(0, first.run.stories === undefined ? 1 : undefined) ?? []),
+    ...testedBlocks(
+      { ...report, acceptCommand: first && acceptCommand(report.page ?? first.run.dir, first.run) },
+      [],
+      options,
+      first?.run.findings?.slice(0, first.run.stories === undefined ? 1 : undefined) ?? [],
+    ),
     block('detail', [...sometimesLine(report.sometimes, options), ...helpLines(report.outcome)]),
     block('detail', labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : [])),
     block('limits', otherLines(report)),
@@ -118,7 +124,7 @@ function partsOfFirst(first: NonNullable<CampaignReport['first']>, title: string
   const { run } = first;
   if (run.stories !== undefined) return findingParts(run.stories, run, options);
   const text = textOfFirst(first, title, charsShown(MESSAGE_CHARS_MAX, options)).join('\n');
-  return storyParts({ ...storyOfSummary(run, title), text: [text], log: [] }, options);
+  return storyParts({ ...storyOfSummary(run, title), text: [text], log: [] }, options, 'log');
 }
 
 /** What the campaign itself knows of its first failing seed. */

@@ -22,7 +22,7 @@ describe('the verdict in the terminal', () => {
     expect(text).toMatch(/^VIOLATION {2}Stale read: n2 answered a read of k3 with an old value\n/);
     expect(text).toContain('✗ linearizability  invalid  1 of 8 keys are not linearizable');
     expect(text).not.toContain('performance');
-    expect(text).toContain('  faults      5 took effect\n');
+    expect(text).toContain('  load        99 ok, 1 refused, 0 unknown\n');
     expect(formatVerdict({ ...verdictOf('broken'), faults: [] }, { color: false })).toMatch(/faults +none injected/);
     expect(text).toContain('results/smoke/20261121T063725.123Z-7/report.html');
     expect(text).toContain('npx faultline run smoke --seed 7 --bug stale-read@n2');
@@ -44,14 +44,16 @@ describe('the verdict in the terminal', () => {
     const fault = { id: 'f1', kind: 'kill', target: ['n3'], state: 'in-force' } as const;
     const faults = [fault, { ...fault, ofCore: true }, { ...fault, state: 'idle' }, { ...fault, state: 'merged' }] as const;
     const verdict = { ...verdictOf('pass'), faults };
-    expect(formatVerdict(verdict, { color: false })).toMatch(/^PASS .* under 2 faults\n.*\n {2}faults +2 took effect\n/s);
+    expect(formatVerdict(verdict, { color: false })).toMatch(/^PASS .* under 2 faults\n/);
     expect(formatVerdict(verdict, { verbose: true })).toContain('2 took effect, 1 had no effect, 1 found the target already stopped\n');
     expect(formatVerdict({ ...verdict, faults: [{ ...fault, state: 'missing' }] })).toContain('none took effect, 1 failed\n');
   });
 
-  it('gives each thing that was not tested a line', () => {
-    const goals = ['pauses', 'partitions'].map((test) => ({ what: test, test, required: false, advice: '' }));
-    expect(formatVerdict({ ...verdictOf('pass'), goals })).toContain('  not tested  pauses\n  not tested  partitions\n');
+  it('gives what was not tested a line for each remedy', () => {
+    const goals = ['pauses', 'partitions'].map((test) => ({ what: test, test, required: false, advice: `Add ${test}` }));
+    expect(formatVerdict({ ...verdictOf('pass'), goals })).toContain(
+      '  not tested  pauses. Add pauses\n  not tested  partitions. Add partitions\n',
+    );
   });
 
   it.each(['pass', 'violation', 'inconclusive'] as const)('says once that the run was starved: %s', (outcome) => {
@@ -67,11 +69,16 @@ describe('the verdict in the terminal', () => {
     } as const;
     const verdict = { ...verdictOf('pass'), results, sometimes: { rare: false } };
     const text = formatVerdict(verdict, { color: false });
-    expect(text.match(/^ {2}\w+/gm)?.join('')).toBe('  checked  operations  faults  tested  figures  report  again');
-    expect(text).toContain('  checked     rules (1 of 2 rules), set\n');
+    expect(text.match(/^ {2}\w+/gm)?.join('')).toBe('  load  figures  report  again');
     expect(text).toContain('  figures     stable latency max 812 ms\n');
     const verbose = formatVerdict(verdict, { color: false, verbose: true });
-    for (const part of ['unseen  not evaluated, needs a restart', 'sometimes   0 of 1 reached', '812 ms (stableLatencyMaxMs)'])
+    for (const part of [
+      '1 of 2 rules evaluated',
+      '  tested      outages of up to',
+      'unseen  not evaluated, needs a restart',
+      'sometimes   0 of 1 reached',
+      '812 ms (stableLatencyMaxMs)',
+    ])
       expect(verbose).toContain(part);
   });
 
@@ -159,7 +166,7 @@ describe('the verdict in the terminal', () => {
     const verdict = { ...verdictOf('violation'), note: 'a story:\n  1 s  once\nShrunk.', durationMs: 8870, wallMs: 142 };
     const text = formatVerdict(verdict, { color: false });
     expect(text).toContain('  note        a story:\n                1 s  once\n              Shrunk.\n');
-    expect(text).toContain(' unknown in 8.9 s of virtual time (0.1 s)\n');
+    expect(formatVerdict(verdict, { verbose: true })).toContain('  time        8.9 s of virtual time (0.1 s)\n');
   });
 
   it('does not claim that a run with a violation proves nothing', () => {
@@ -172,7 +179,7 @@ describe('the verdict in the terminal', () => {
     expect(text).toMatch(/goals +not met {2}too little happened for a pass: 1 of 1 faults met no traffic/);
     const inconclusive = verdictOf('inconclusive');
     expect(formatVerdict({ ...inconclusive, results: { vacuity } }, { color: false })).toContain(
-      'goals  not met  the run proves nothing: 1 of 1',
+      'coverage  not met  the run proves nothing: 1 of 1',
     );
   });
 
@@ -335,7 +342,7 @@ describe('the summary over several runs', () => {
     const text = formatRuns(makeCampaign('violation', [{}, stale('k1'), stale('k2'), { outcome: 'violation', expected: true }]), plain);
     expect(text).toMatch(/^VIOLATION {2}Your service gave wrong answers in 2 of 4 runs\n/);
     expect(text).toContain(
-      '\n  Stale read: a read of k1 saw an old value\n  first seen  nightly-kv seed 2, and the same in 1 more run\n    Key k1 is wrong.\n',
+      '\n  Stale read: a read of k1 saw an old value\n  seen in     nightly-kv seed 2, and the same in 1 more run\n\n    Key k1 is wrong.\n',
     );
     expect(text).toMatch(/\n {2}again {7}npx faultline run nightly\.yaml --seed 2\n$/);
     expect(text).not.toContain('Key k2');
@@ -358,7 +365,7 @@ describe('the summary over several runs', () => {
     expect(formatRuns(makeCampaign('inconclusive', [{}], { gate }), plain)).toContain('not measured, at most 500 ms allowed');
   });
 
-  it('lists the limits that do not hold with the file that sets them, and counts the others', () => {
+  it('lists the limits that do not hold with the file that sets them, and then the others', () => {
     const baseline = { ...limit, limit: 'baseline-p99', entry: 'nightly-kv', allowed: 'at most 2 times the stored 33.7 ms' } as const;
     const gate = [
       limit,
@@ -371,7 +378,9 @@ describe('the summary over several runs', () => {
     const text = formatRuns(makeCampaign('violation', [{}], { gate, violated: 'limit', entries }), plain);
     expect(text).toMatch(/^VIOLATION OF A LIMIT {2}No answer was wrong, but 2 limits of the gate do not hold\n/);
     expect(text).toMatch(/✗ p99 latency +812 ms, at most 500 ms allowed by suites\/nightly\.yaml\n/);
-    expect(text).toMatch(/812 ms, at most 2 times the stored 33\.7 ms allowed by base\.json\n {2}- the other limit holds; 1 limit left to/);
+    expect(text).toMatch(
+      /812 ms, at most 2 times the stored 33\.7 ms allowed by base\.json\n {2}✓ operations ok +812 ms, at most 500 ms allowed\n {2}- 1 limit left to/,
+    );
     expect(text).toContain('  again       npx faultline run nightly.yaml --seed 1\n');
   });
 

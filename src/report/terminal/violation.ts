@@ -9,6 +9,8 @@ import { type Block, block, gap, type Part } from './screen.ts';
 const KINDS_SHOWN_MAX = 20;
 const INDENT = '    ';
 
+type TextKind = 'message' | 'log';
+
 /** The first finding in full, and then each other one that stands by itself. */
 export function findingParts(stories: readonly FindingStory[], { findings = [] }: RunSummary, options: TerminalOptions): Part[] {
   const failing = findings.filter((finding) => !isKnown(finding));
@@ -19,10 +21,10 @@ export function findingParts(stories: readonly FindingStory[], { findings = [] }
   });
 }
 
-/** Everything below the headline of the first finding: when it happened, its explanation, the harm that clients saw, and the advice. */
-export function storyParts(story: FindingStory, options: TerminalOptions): Part[] {
+/** Everything below the headline of the first finding: when it happened, its explanation, the harm that clients saw, and the advice. A text that has the lines of a log is of the kind `log`. */
+export function storyParts(story: FindingStory, options: TerminalOptions, kindOfText: TextKind = 'message'): Part[] {
   const { of, harm, repeats, advice } = story;
-  const parts: Part[] = [whenBlock(story), gap, ...explanationBlocks(story)];
+  const parts: Part[] = [whenBlock(story), gap, ...explanationBlocks(story, kindOfText)];
   parts.push(block('detail', repeats === 0 ? [] : [INDENT + describeRepetitions(repeats).trim()]));
   parts.push(block(of.checker === 'crashes' || of.checker === 'liveness' ? 'log' : 'detail', logLines(story.log)));
   if (harm !== undefined) {
@@ -40,7 +42,7 @@ export function storyParts(story: FindingStory, options: TerminalOptions): Part[
 export function furtherStoryParts(story: FindingStory, options: TerminalOptions, suffix = ''): Part[] {
   const colors = colorsOf(options);
   const time = describeTime(story);
-  const explanations = [story, story.harm ?? []].flat().flatMap(explanationBlocks);
+  const explanations = [story, story.harm ?? []].flat().flatMap((each) => explanationBlocks(each));
   return [
     gap,
     block('further', [
@@ -62,8 +64,8 @@ function whenBlock(story: FindingStory): Block {
   return block('when', labeled('when', [time, ...descriptions]));
 }
 
-function explanationBlocks({ steps, text }: Explanation): Block[] {
-  const paragraphs = text.map((paragraph) => block('message', indented([readable(paragraph, { lines: true })])));
+function explanationBlocks({ steps, text }: Explanation, kindOfText: TextKind = 'message'): Block[] {
+  const paragraphs = text.map((paragraph) => block(kindOfText, indented([readable(paragraph, { lines: true })])));
   return [block('steps', indented(numberSteps(steps))), ...paragraphs];
 }
 

@@ -4,9 +4,9 @@ import {
   type CampaignSummary,
   type DistinctFinding,
   defined,
-  type FindingClass,
-  findingClassFields,
+  formatClassFields,
   formatCount,
+  formatKnownEntry,
   isKnown,
   type KnownFinding,
   listUntested,
@@ -15,8 +15,10 @@ import {
   type RunSummary,
   type Untested,
 } from '../../core/index.ts';
-import { nameRun } from './campaign.ts';
+import { acceptableFindings, knownEntryFor } from '../../findings/index.ts';
+import { type CampaignDocument, nameRun } from './campaign.ts';
 import { describeDowntime, describeExcused, describeUnsent } from './downtime.ts';
+import { acceptCommand } from './next-steps.ts';
 import { formatMs } from './outcome.ts';
 
 const ENTRIES_SHOWN_MAX = 3;
@@ -32,6 +34,8 @@ export interface Overview {
   readonly notTested?: string | undefined;
   readonly downtime?: CampaignSummary['downtime'] | undefined;
   readonly unsentCount?: number | undefined;
+  /** Adds entries for the findings. */
+  readonly acceptCommand?: string | undefined;
 }
 
 export interface OverviewRow {
@@ -41,14 +45,22 @@ export interface OverviewRow {
   readonly briefly?: readonly string[];
 }
 
-export function overviewOfRun({ outcome, findings, unmatched, goals, expected, expectsOther, figures }: RunSummary): Overview {
+export function overviewOfRun(run: RunSummary): Overview {
+  const { outcome, findings, unmatched, goals, expected, expectsOther, figures } = run;
   return {
     findings: findings?.map((finding) => ({ ...finding, ...defined({ expected, expectsOther }) })),
     unmatched,
     untested: outcome === 'pass' ? listUntested(goals) : undefined,
     downtime: figures?.downtime ?? undefined,
     unsentCount: figures?.unsentCount,
+    acceptCommand: acceptCommand(run.nextSteps?.dir ?? run.dir, run),
   };
+}
+
+export function overviewOfCampaign({ summary, page }: Pick<CampaignDocument, 'summary' | 'page'>): Overview {
+  const run = summary.runs.find(({ outcome }) => outcome === 'violation');
+  const result = page ?? (summary.runs.length === 1 ? (run?.nextSteps?.dir ?? run?.dir) : undefined);
+  return { ...summary, acceptCommand: run && acceptCommand(result, run) };
 }
 
 /** Only the rows that have a line. `isShown`: whether the output has this finding already. */
@@ -59,11 +71,11 @@ export function overviewRows(overview: Overview, isShown: (finding: Listed) => b
   const known = findings.filter(isKnown);
   const rows: OverviewRow[] = [
     { label: 'found', lines: failing.filter((finding) => !isShown(finding)).map(describe) },
-    acceptRow(failing),
+    acceptRow(overview),
     { label: 'known', lines: known.map((finding) => `${describe(finding)}. Reason: ${finding.knownReason}`) },
     { label: 'may hide', lines: [...new Set(known.flatMap(({ mayHide }) => mayHide ?? []))] },
     { label: 'expected', lines: findings.filter(({ expected }) => expected === true).map(describe) },
-    { label: 'not seen', lines: unmatched.map((entry) => `the known finding { ${formatFields(entry)} }`) },
+    { label: 'not seen', lines: unmatched.map((entry) => `the known finding { ${formatClassFields(entry)} }`) },
     { label: 'downtime', lines: downtime, briefly: downtime.slice(0, 1) },
     untestedRow(overview),
   ];
@@ -79,10 +91,11 @@ function downtimeLines({ downtime, unsentCount = 0 }: Overview): string[] {
 }
 
 /** A part of the entries would not make the run pass, so a list that is cut says so. */
-function acceptRow(failing: readonly Listed[]): OverviewRow {
-  const lines = acceptable(failing).map(entryFor);
-  const cut = [...lines.slice(0, 1), `and ${lines.length - 1} more entries`];
-  return { label: 'to accept', lines, briefly: lines.length > ENTRIES_SHOWN_MAX ? cut : lines };
+function acceptRow({ findings = [], acceptCommand }: Overview): OverviewRow {
+  const entries = acceptableFindings(findings).map((finding) => formatKnownEntry(knownEntryFor(finding, '')));
+  const command = acceptCommand === undefined || entries.length === 0 ? [] : [acceptCommand];
+  const cut = entries.length > ENTRIES_SHOWN_MAX ? [...entries.slice(0, 1), `and ${entries.length - 1} more entries`] : entries;
+  return { label: 'to accept', lines: [...command, ...entries], briefly: [...command, ...cut] };
 }
 
 /** A line for each remedy. */
@@ -113,30 +126,8 @@ function describeLatency({ p50Ms = null, p99Ms, duringFaults }: RunFigures, hadF
   return `${hadFaults ? 'between faults ' : ''}${median}p99 ${formatMs(p99Ms)}`;
 }
 
-/** A node with a known crash is started again. An entry for its missing answers would then only hide another bug. */
-function acceptable(failing: readonly Listed[]): Listed[] {
-  const findings = failing.filter(({ expectsOther }) => !expectsOther);
-  const hasCrash = findings.some(({ rule }) => rule === 'node-died');
-  return hasCrash ? findings.filter(({ checker }) => checker !== 'liveness') : findings;
-}
-
 function describe({ headline, firstRun, runCount = 1 }: Listed): string {
   if (firstRun === undefined) return headline;
   const more = runCount === 1 ? '' : `, and ${plural(runCount - 1, 'more run')}`;
   return `${headline} (${nameRun(firstRun)}${more})`;
-}
-
-/** An item of the list `known` that accepts just this class. Its empty reason is refused until the user gives one. */
-function entryFor(finding: FindingClass): string {
-  return `{ ${formatFields(finding)}, reason: "" }`;
-}
-
-function formatFields(found: Partial<FindingClass>): string {
-  const given = findingClassFields.filter((field) => found[field] !== undefined);
-  return given.map((field) => `${field}: ${asYaml(found[field] ?? '')}`).join(', ');
-}
-
-function asYaml(text: string): string {
-  const isPlain = /^[a-z][\w-]*(?: [\w()/-]+)*$/i.test(text) && !/^(?:true|false|null)$/i.test(text);
-  return isPlain ? text : JSON.stringify(text);
 }
