@@ -40,3 +40,9 @@ it('names up to three scenarios briefly, and counts more', () => {
   expect(of('a', 'b', 'c')?.briefly).toBe('the scenarios a, b, c');
   expect(of('a', 'b', 'c', 'd')).toMatchObject({ what: 'the scenarios a, b, c, d', briefly: '4 scenarios' });
 });
+
+it('gives missed scenarios one remedy if they have many', () => {
+  const missed = (...names: string[]) => listUntested(names.map((name) => goal(testOfScenarios([name]), { advice: `Mend ${name}` })));
+  expect(missed('a', 'b').map(({ remedy }) => remedy)).toEqual(['Mend a', 'Mend b']);
+  expect(missed('a', 'b', 'c')).toMatchObject([{ what: 'the scenarios a, b, c', remedy: 'Try --scenario NAME' }]);
+});

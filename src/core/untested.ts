@@ -5,6 +5,11 @@ import { describePlace, type Goal, isLinkPlace, isMet, placeOfLink } from './goa
 /** A longer list is counted in a brief text. */
 const NAMED_MAX = 3;
 
+/** If the scenarios that a run has missed have more remedies than this, they get a common one. */
+const REMEDIES_OF_MISSED_MAX = 2;
+/** A scenario alone gets more time and more attempts. If it is missed again, its result has its own remedy. */
+export const ADVICE_TO_RUN_ALONE = 'Try --scenario NAME';
+
 const FAULT_PREFIX = 'the fault ';
 const SCENARIO_PREFIX = 'the scenario ';
 const SITUATION_PREFIX = 'the situation of ';
@@ -34,8 +39,14 @@ export function listUntested(goals: readonly Goal[] = []): Untested[] {
   const byRemedy = new Map<string, Goal[]>();
   const unmet = goals.filter((goal) => !isMet(goal));
   const easiestFirst = unmet.toSorted((a, b) => Number(b.hasRemedy === true) - Number(a.hasRemedy === true));
-  for (const goal of easiestFirst) addTo(byRemedy, goal.advice, goal);
+  const areMerged = new Set(unmet.filter(isMissedScenario).map(({ advice }) => advice)).size > REMEDIES_OF_MISSED_MAX;
+  for (const goal of easiestFirst) addTo(byRemedy, areMerged && isMissedScenario(goal) ? ADVICE_TO_RUN_ALONE : goal.advice, goal);
   return [...byRemedy].map(([remedy, same]) => ({ what: nameTests(same, Infinity), briefly: nameTests(same, NAMED_MAX), remedy }));
+}
+
+/** The run has selected the scenario, but had no time for it, or did not trigger it or its situation. */
+function isMissedScenario({ test, place, hasRemedy }: Goal): boolean {
+  return hasRemedy !== true && place === undefined && (test.startsWith(SCENARIO_PREFIX) || test.startsWith(SITUATION_PREFIX));
 }
 
 /** All of them in one line: `kills, pauses of api, db; reads`. Undefined if every goal is met. */

@@ -19,7 +19,7 @@ function application(setting: { services: ReturnType<typeof service>[]; system?:
 
 it('names a scenario that the named faults leave out, and does not require it', () => {
   const runner = application({ services: [db, api] });
-  const advice = 'For the other scenarios, remove `nemesis.faults`, or use --scenario all';
+  const advice = 'Remove `nemesis.faults`, or use --scenario all';
   expect(leftOutGoals(runner)).toMatchObject([
     { test: 'the scenario repeated-stalls', lack: 'the suite names its faults', advice, required: false, hasRemedy: true },
     { id: 'application-scenarios', evidence: expect.any(String) },

@@ -1,6 +1,7 @@
 /** What the scenarios of a run add to its verdict: a result for each scenario and place, their goals, and remarks. */
 import { adviceFor, describeReasons, FAILOVER_NODES_MIN } from '../agenda/index.ts';
 import {
+  ADVICE_TO_RUN_ALONE,
   drawnFaultsMax,
   formatDuration,
   type Goal,
@@ -18,7 +19,7 @@ import { lackingFaultRemarks, leftOutGoals, leftOutResults } from './left-out.ts
 import { longerOutageGoals } from './profiles/depths.ts';
 import type { RunView } from './run-view.ts';
 import type { ScenarioRunner } from './runner.ts';
-import { ADVICE_TO_RUN_ALONE, describeMiss, type Obstacle, rankStanding, type ScenarioCase, type Standing } from './scenario-case.ts';
+import { describeMiss, type Obstacle, rankStanding, type ScenarioCase, type Standing } from './scenario-case.ts';
 
 export interface ScenarioVerdict {
   readonly goals: readonly Goal[];

@@ -28,7 +28,6 @@ import type { ViewWithAgenda } from './scenario-view.ts';
 const PLACES_MAX = 100;
 /** Evidence names at most this many faults one by one. */
 const FAULTS_NAMED_MAX = 4;
-export const ADVICE_TO_RUN_ALONE = 'Run each alone, with --scenario NAME';
 const ADVICE_WITHOUT_STATUS = 'If the nodes elect a leader, let `readStatus` return `leads` and the `epoch`';
 
 /** What keeps a scenario from running. */
@@ -275,15 +274,13 @@ export class ScenarioCase {
   #usualGoal(place: string, result: ScenarioResult): Goal {
     const { name } = this.scenario;
     const isOfRun = (result.place === undefined || result.state === 'not-selected') && this.registration !== undefined;
-    // A run of this scenario alone tries more often, and then gives the advice of its result.
-    const mayBeChance = isOfRun && result.state === 'not-triggered' && !this.view.isAlone && result.advice !== ADVICE_WITHOUT_STATUS;
     const text = {
       id: `${name}/${isOfRun && result.place === undefined ? 'cluster' : place}`,
       what: `the scenario ${name}${isOfRun ? '' : ` at ${describePlace(place)}`} is triggered`,
       test: testOfScenarios([name]),
       lack: describeMiss(result),
       required: false,
-      advice: mayBeChance ? ADVICE_TO_RUN_ALONE : (result.advice ?? 'Raise the time limit'),
+      advice: result.advice ?? 'Raise the time limit',
       ...(isOfRun ? { isShared: true as const } : { place }),
       ...((result.advice === ADVICE_WITHOUT_STATUS || result.state === 'not-selected') && { hasRemedy: true as const }),
       ...this.#nameIfOfModule(),
