@@ -51,6 +51,16 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
 
   const rows = (page: Page) => page.locator('form.runs tbody tr').count();
 
+  it('gives the numbers of each trend', async () => {
+    const { page, complaints } = await open('/');
+    const duration = page.locator('#plans + .panel tr', { hasText: 'smoke' }).locator('.values').first();
+    expect(await duration.innerText()).toBe('last 21.1 s\n20.0 s to 21.1 s');
+    await open('/?q=plan:smoke');
+    const date = expect.stringMatching(/^\d{4}-\d\d-\d\d \d\d:\d\d$/);
+    expect(await page.locator('figure').first().locator('text').allTextContents()).toEqual(['0', '10.6 s', '21.1 s', date, date]);
+    expect(complaints).toEqual([]);
+  });
+
   it('searches while the user types, keeps the search in the URL, and filters by outcome', async () => {
     const { page, complaints } = await open('/');
     expect(await rows(page)).toBe(15);

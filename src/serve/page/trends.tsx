@@ -30,7 +30,7 @@ export function Trends({ runs, query }: { readonly runs: readonly ListedRun[]; r
     { title: 'plan', kind: 'entry', cell: ({ name }) => linkTo(name) },
     { title: 'runs', kind: 'number', cell: ({ all }) => formatCount(all.length) },
     { title: 'outcomes, newest right', cell: ({ newest }) => outcomes(newest) },
-    ...metrics.map((metric) => ({ title: metric.name, cell: ({ newest }: typeof first) => chart(newest, metric, false) })),
+    ...metrics.map((metric) => ({ title: metric.name, cell: ({ newest }: typeof first) => smallTrend(newest, metric) })),
   ];
   const omitted = plans.length - PLANS_MAX;
   return (
@@ -38,6 +38,24 @@ export function Trends({ runs, query }: { readonly runs: readonly ListedRun[]; r
       <Table rows={plans.slice(0, PLANS_MAX)} columns={columns} />
       <More count={omitted}>{plural(omitted, 'more plan is', 'more plans are')} not shown: search for one to see it.</More>
     </Panel>
+  );
+}
+
+/** A small chart has no axis, so its last value and its range stand below it. */
+function smallTrend(runs: readonly ListedRun[], metric: Metric): VNode {
+  const known = runs.flatMap((run) => metric.of(run) ?? []);
+  const last = known.at(-1);
+  if (last === undefined) return chart(runs, metric, false);
+  const lowest = metric.format(Math.min(...known));
+  const highest = metric.format(Math.max(...known));
+  return (
+    <>
+      {chart(runs, metric, false)}
+      <div class="values">
+        last <b>{metric.format(last)}</b>
+        {lowest !== highest && <div class="dim">{`${lowest} to ${highest}`}</div>}
+      </div>
+    </>
   );
 }
 
@@ -77,9 +95,9 @@ function chart(runs: readonly ListedRun[], { name, of, format }: Metric, isLarge
   const known = runs.flatMap((run) => of(run) ?? []);
   if (known.length === 0) return <span class="dim">none</span>;
   const top = Math.max(...known) || 1;
-  const { width, height, left, margin } = isLarge ? largeChart : smallChart;
+  const { width, height, left, margin, bottom } = isLarge ? largeChart : smallChart;
   const x = (i: number) => Math.round(left + (width - left - margin) * (runs.length === 1 ? 1 : i / (runs.length - 1)));
-  const y = (value: number) => Math.round(height - margin - (value / top) * (height - 2 * margin));
+  const y = (value: number) => Math.round(height - bottom - (value / top) * (height - bottom - margin));
   const values = runs.map(of);
   const line = values.map((value, i) => (value === undefined ? '' : `${values[i - 1] === undefined ? 'M' : 'L'}${x(i)},${y(value)}`));
   const point = (run: ListedRun, i: number) => {
@@ -96,18 +114,32 @@ function chart(runs: readonly ListedRun[], { name, of, format }: Metric, isLarge
       </text>
     </g>
   );
+  const date = (i: number) => {
+    const run = runs[i];
+    return (
+      <text x={x(i)} y={height - 3} text-anchor={i === runs.length - 1 ? 'end' : 'start'}>
+        {run && formatStart(run).replace(/:\d\d UTC$/, '')}
+      </text>
+    );
+  };
   const label = `${name} of ${known.length} runs, from ${format(Math.min(...known))} to ${format(Math.max(...known))}`;
   return (
     <svg class="diagram" viewBox={`0 0 ${width} ${height}`} aria-label={label}>
-      {isLarge && [level(0, '0'), level(top, format(top))]}
+      {isLarge && [
+        level(0, '0'),
+        level(top / 2, format(top / 2)),
+        level(top, format(top)),
+        date(0),
+        runs.length > 1 && date(runs.length - 1),
+      ]}
       <path d={line.join('')} fill="none" stroke="var(--dim)" opacity={0.6} />
       {runs.map(point)}
     </svg>
   );
 }
 
-const smallChart = { width: 150, height: 30, left: 4, margin: 4 };
-const largeChart = { width: 400, height: 130, left: 58, margin: 10 };
+const smallChart = { width: 150, height: 30, left: 4, margin: 4, bottom: 4 };
+const largeChart = { width: 400, height: 140, left: 58, margin: 10, bottom: 22 };
 
 /** A shape in the colour of a run's outcome, which links to the run. */
 function mark(run: ListedRun, shape: VNode, detail = ''): VNode {
