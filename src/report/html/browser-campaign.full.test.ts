@@ -27,17 +27,18 @@ describe.skipIf(!hasBrowser())('the page of a campaign in a browser', () => {
     expect(await page.locator('.group').first().textContent()).toContain('found in 6 of 60 runs, of 4 entries, first seed 2');
     expect(await page.locator('main h2').allTextContents()).toEqual([
       'Not run, or not checked',
+      'All runs',
       'What was found',
       'The gate: measured against allowed',
       'Violations that the suite expects',
       'The matrix',
-      'All runs',
       'Faults over all runs',
       'Rules checked',
       'Verdicts by checker',
     ]);
     expect(await rows(page).count()).toBe(60);
     expect(await rows(page).first().textContent()).toContain('violation');
+    expect((await page.locator('.runs').boundingBox())?.height).toBeLessThan(600);
     expect(complaints).toEqual([]);
   });
 

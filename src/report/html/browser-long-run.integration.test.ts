@@ -38,6 +38,7 @@ describe.skipIf(!hasBrowser())('the page of a run with many faults', () => {
     await near.getByRole('button').first().click();
     await expect.poll(() => shown(page)).toMatch(/^495\.850 s to /);
     expect(await page.locator('#coverage + .panel').innerText()).toMatch(/120,000 operations of at least 1 key.*all near findings/s);
+    expect(await page.locator('.load .caption').innerText()).toContain('Estimated from about 83 % of the operations');
     expect(complaints).toEqual([]);
   });
 

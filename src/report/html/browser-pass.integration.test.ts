@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { storedDataGoals } from '../../core/index.ts';
+import { goal, storedDataGoals } from '../../core/index.ts';
 import { hasBrowser } from '../../test-browser.ts';
 import { collectReport } from '../data/index.ts';
 import { makeRun } from '../test-runs/index.ts';
@@ -15,7 +15,23 @@ describe.skipIf(!hasBrowser())('the page of a pass', () => {
     const data = collectReport({ ...source, verdict: { ...source.verdict, results, goals: storedDataGoals({ invariants: [] }) } });
     const { page, complaints } = await openPage('no-invariants.html', (template) => renderReport(data, { template }));
     expect(await page.locator('h1').textContent()).toMatch(/^No checker found anything wrong/);
-    expect(await page.locator('.outcome').innerText()).toMatch(/Not tested\s+lost or duplicate effects.*Try\s+To check the stored data/s);
+    expect(await page.locator('.outcome').innerText()).toMatch(/Not tested\s+lost or duplicate effects.*\. To check the stored data/s);
+    expect(complaints).toEqual([]);
+  });
+
+  it('counts a long list of gaps, and names each on request', async () => {
+    const source = makeRun({ operationCount: 100, outcome: 'pass' });
+    const places = ['api', 'db', 'cache', 'queue', 'mailer'];
+    const goals = places.map((place) => goal({ what: place, test: 'kills', place, lack: 'no time', advice: '', required: false }, false));
+    const data = collectReport({ ...source, verdict: { ...source.verdict, goals, note: 'the disks were slow' } });
+    const { page, complaints } = await openPage('gaps.html', (template) => renderReport(data, { template }));
+    const banner = page.locator('.outcome');
+    expect(await banner.innerText()).toMatch(
+      /Load\s+99 ok, 1 refused, 0 unknown.*kills of api, db, cache and 2 more.*the disks were slow/s,
+    );
+    await banner.getByRole('button', { name: 'in full' }).click();
+    await expect.poll(() => banner.innerText()).toContain('kills of api, db, cache, queue, mailer');
+    expect(await page.locator('table.goals').isVisible()).toBe(false);
     expect(complaints).toEqual([]);
   });
 });

@@ -20,11 +20,28 @@ describe.skipIf(!hasBrowser())('the page of a run', () => {
     const data = collectReport({ ...source, verdict: { ...source.verdict, scenarios } });
     const { page, complaints } = await open('scenarios.html', (template) => renderReport(data, { template }));
     const section = page.getByRole('region', { name: 'Scenarios' });
-    expect(await section.innerText()).toMatch(/<b>stall<\/b>\s+failed.*reset\s+50 places: 50 tested\s+Not selected: outage/s);
+    expect(await section.innerText()).toMatch(
+      /<b>stall<\/b>.*did not recover.*reset.*50 places: 50 tested\s+1 more scenario: 1 not selected$/s,
+    );
+    expect(await section.getByRole('img').evaluateAll((signs) => signs.map(({ ariaLabel }) => ariaLabel))).toEqual(['failed', 'passed']);
+    await section.locator('.more-tests > summary').click();
+    expect(await section.innerText()).toMatch(/outage\s+not selected$/);
+    await section.locator('summary').first().click();
     const before = await shown(page);
     await section.getByRole('button').first().click();
     await expect.poll(() => shown(page)).not.toBe(before);
     expect(complaints).toEqual([]);
+  });
+
+  it('names links and faults in words', async () => {
+    const source = makeRun({ operationCount: 200, outcome: 'pass' });
+    const place = 'api > db';
+    const scenarios: ScenarioResult[] = [{ scenario: 'cut', place, state: 'tested', detail: 'f3', spans: [{ fromMs: 100, toMs: 900 }] }];
+    const goals = [{ what: 'it is cut', test: 'partitions', place, required: true, evidence: 'after f3', advice: '' }];
+    const data = collectReport({ ...source, verdict: { ...source.verdict, scenarios, goals } });
+    const { page } = await open('places.html', (template) => renderReport(data, { template }));
+    expect(await page.locator('.test li').textContent()).toContain('the link from api to db: f3 (partition)');
+    expect(await page.locator('table.goals').textContent()).toMatch(/^the link from api to db.*after f3 \(partition\)/);
   });
 
   it('gives the longest downtime and recovery of each scenario', async () => {
@@ -49,7 +66,10 @@ describe.skipIf(!hasBrowser())('the page of a run', () => {
     };
     const data = collectReport({ ...source, verdict: { ...source.verdict, scenarios, figures } });
     const { page, complaints } = await open('figures.html', (template) => renderReport(data, { template }));
-    const texts = await page.getByRole('region', { name: 'Scenarios' }).locator('.figures').allInnerTexts();
+    const section = page.getByRole('region', { name: 'Scenarios' });
+    expect(await section.innerText()).toMatch(/reset\s+0.8 s\s+downtime 700 ms.*stall\s+0.8 s\s+downtime 400 ms/s);
+    for (const summary of await section.locator('summary').all()) await summary.click();
+    const texts = await section.locator('.figures').allInnerTexts();
     expect(texts).toEqual(['downtime 700 ms, recovery at least 90 ms', 'downtime 400 ms']);
     expect(complaints).toEqual([]);
   });
@@ -58,13 +78,17 @@ describe.skipIf(!hasBrowser())('the page of a run', () => {
 describe.skipIf(!hasBrowser())('the page of a campaign', () => {
   const open = useCampaigns();
 
-  it('has a row for each scenario', async () => {
+  it('has a row for each scenario, the worst first, above the findings', async () => {
     const { page, complaints } = await open(makeCampaign('violation', scenarioRuns));
-    expect(await page.locator('table.scenarios tbody tr').allInnerTexts()).toEqual([
-      expect.stringMatching(/^first.*About first.*pass/s),
-      expect.stringMatching(/^second.*violation.*Nobody serves/s),
-      expect.stringMatching(/^third.*skipped.*it needs kills/s),
+    const rows = page.locator('.test');
+    expect(await rows.allInnerTexts()).toEqual([
+      expect.stringMatching(/^✗second.*violation.*Nobody serves$/s),
+      expect.stringMatching(/^✓first.*pass$/s),
+      expect.stringMatching(/^–third.*skipped.*it needs kills/s),
     ]);
+    await rows.nth(1).locator('.number').click();
+    expect(await rows.nth(1).innerText()).toContain('About first');
+    expect((await page.locator('main h2').allTextContents()).slice(0, 2)).toEqual(['Scenarios', 'What was found']);
     expect(complaints).toEqual([]);
   });
 });

@@ -32,8 +32,9 @@ describe.skipIf(!hasBrowser())('the page of a long run', () => {
       await button.click();
       reached.push(await page.evaluate(() => document.activeElement?.id));
     }
-    expect(reached).toEqual(expect.arrayContaining(['findings', 'run', 'goals', 'faults', 'logs']));
+    expect(reached).toEqual(expect.arrayContaining(['findings', 'run', 'load', 'goals', 'faults', 'logs']));
     expect(reached).not.toContain('');
+    expect(await page.locator('table.goals').isVisible()).toBe(true);
     expect((await page.locator('nav').boundingBox())?.y).toBe(0);
     expect(await shown(page)).toBe(view);
     expect(await page.getByRole('link', { name: 'n1.log' }).getAttribute('href')).toBe('logs/n1.log');
@@ -48,9 +49,12 @@ describe.skipIf(!hasBrowser())('the page of a long run', () => {
     expect(await page.locator('.fault-group[open] summary').allTextContents()).toContain('broken-link 1 × reset; 1 missing');
     await storm.locator('summary').click();
     expect(await storm.locator('.effect').first().textContent()).toBe('broke 2 connections');
-    expect(await page.locator('.legend').textContent()).toContain('graceful restart');
+    expect(await page.locator('.timeline .legend').textContent()).toContain('graceful restart');
+    await page.locator('#goals').click();
     for (const id of ['goals', 'faults']) {
-      expect(await page.locator(`#${id} + .panel`).evaluate((panel) => panel.scrollWidth - panel.clientWidth)).toBe(0);
+      const panel = page.locator(`[aria-labelledby=${id}] .panel`);
+      expect(await panel.isVisible()).toBe(true);
+      expect(await panel.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(0);
     }
     expect(complaints).toEqual([]);
   });

@@ -5,7 +5,7 @@ import { collectReport } from '../data/index.ts';
 import { openRun } from '../story/run.ts';
 import { makeRun } from '../test-runs/index.ts';
 import { yOfNode } from './page/timeline/draw-messages.ts';
-import { layoutFor } from './page/timeline/layout.ts';
+import { layoutFor, layoutForLoad, wholeRun, xOf } from './page/timeline/layout.ts';
 import { shown, useBrowser } from './test-browser.ts';
 
 describe.skipIf(!hasBrowser())('the time axis in a browser', () => {
@@ -108,6 +108,30 @@ describe.skipIf(!hasBrowser())('the time axis in a browser', () => {
     );
     // n2 sends to all others. No message passes the outermost lines, so only one that ends there can mark them.
     expect(areMarked).toEqual([true, true]);
+    expect(complaints).toEqual([]);
+  });
+
+  it('plots latency and throughput for the whole run, zooms by itself, and leads to the timeline', async () => {
+    const { page, complaints } = await open(run, { hash: '#t=1000,1100' });
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    const times = page.locator('.load .window');
+    expect(await times.textContent()).toBe('0.000 s to 9.900 s of 9.900 s');
+    await page.locator('.chart').scrollIntoViewIfNeeded();
+    const { x, y, width } = (await page.locator('.chart').boundingBox()) ?? { x: 0, y: 0, width: 0 };
+    const opened = openRun(collectReport(makeRun(run)));
+    const layout = layoutForLoad(opened, width);
+    const lane = layout.faultLaneNames.indexOf('partition');
+    const inPartition = xOf({ layout, view: wholeRun(opened.data.endMs) }, 5660);
+    await page.mouse.move(x + inPartition - 100, y + 200);
+    await page.mouse.down();
+    await page.mouse.move(x + inPartition + 100, y + 200, { steps: 3 });
+    await page.mouse.up();
+    await expect.poll(() => times.textContent()).toMatch(/^4\.\d+ s to 6\./);
+    expect(await shown(page)).toContain('1.000 s to 1.100 s');
+    const { top, lane: laneHeight } = layout.panels.faults;
+    await page.mouse.click(x + layout.plotLeft + layout.plotWidth / 2, y + top + (lane + 0.5) * laneHeight);
+    expect(await page.locator('.card.pinned b').textContent()).toBe('partition, isolate leader');
+    expect(await shown(page)).toMatch(/^5\.\d+ s to 5\./);
     expect(complaints).toEqual([]);
   });
 

@@ -19,7 +19,7 @@ describe.skipIf(!hasBrowser())('the report in a browser', () => {
     ]);
     expect(await page.locator('.answers dd').allTextContents()).toEqual([
       'A client read "old" after "new" had been acknowledged.',
-      'n2 gave the answer',
+      'Finding 1: n2 gave the answer',
       'stale-read, in n2',
       expect.stringContaining('answered from its own copy'),
       expect.stringContaining('confirm with a majority'),

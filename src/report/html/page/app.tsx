@@ -11,11 +11,13 @@ import { Coverage, Faults } from './parts/faults.tsx';
 import { Goals } from './parts/goals.tsx';
 import { Lanes } from './parts/lanes.tsx';
 import { Navigation } from './parts/navigation.tsx';
+import { Outcome } from './parts/outcome.tsx';
 import { Scenarios } from './parts/scenarios.tsx';
-import { Checkers, Header, LogTails, Outcome, Performance, WhatWasRun } from './parts/sections.tsx';
+import { Checkers, Header, LogTails, Performance, WhatWasRun } from './parts/sections.tsx';
 import { initialState, useSharedState } from './shared-state.ts';
 import type { Hit } from './timeline/layout.ts';
 import { centerOn, type View, wholeRun } from './timeline/layout.ts';
+import { Load } from './timeline/load.tsx';
 import { momentAfter } from './timeline/moment.ts';
 import { Timeline } from './timeline/timeline.tsx';
 
@@ -48,6 +50,15 @@ export function App({ run }: { readonly run: Run }): VNode {
   const selectMoment = (atMs: number | undefined): void => {
     setMomentMs(atMs);
     if (atMs !== undefined && (atMs < view.fromMs || atMs > view.toMs)) setView(centerOn(atMs, view.toMs - view.fromMs, endMs));
+  };
+  const select = (hit: Hit | undefined): void => {
+    if (hit?.kind === 'finding') return show(hit.finding);
+    setPinned(hit?.kind === 'time' ? undefined : hit);
+    selectMoment(hit?.atMs);
+  };
+  const selectOnTimeline = (hit: Hit | undefined): void => {
+    select(hit);
+    if (hit !== undefined) timeline.current?.scrollIntoView({ block: 'end' });
   };
   const stepMoment = (direction: 1 | -1): void => {
     const namedMs = findingMoments(run, current).map(({ atMs }) => atMs);
@@ -82,22 +93,22 @@ export function App({ run }: { readonly run: Run }): VNode {
     () => (
       <>
         <Outcome run={run} />
-        <Findings run={run} current={current} show={show} />
+        <Scenarios run={run} setView={setView} timeline={timeline} />
       </>
     ),
-    [run, current, show],
+    [run],
   );
+  const findings = useMemo(() => <Findings run={run} current={current} show={show} />, [run, current, show]);
   const after = useMemo(
     () => (
       <>
-        <Scenarios run={run} setView={setView} timeline={timeline} />
-        <Goals goals={run.data.verdict.goals} extent={run.data.extent} />
-        <Faults run={run} setView={setView} timeline={timeline} />
-        <Coverage run={run} />
         <div class="two">
-          <Checkers run={run} />
+          <Coverage run={run} />
           <WhatWasRun run={run} />
         </div>
+        <Checkers run={run} />
+        <Goals goals={run.data.verdict.goals} extent={run.data.extent} faults={run.data.verdict.faults} />
+        <Faults run={run} setView={setView} timeline={timeline} />
         <Performance run={run} />
         <LogTails run={run} />
       </>
@@ -111,12 +122,14 @@ export function App({ run }: { readonly run: Run }): VNode {
       <Navigation run={run} />
       <main>
         {before}
+        {findings}
         <Timeline
           run={run}
           view={view}
           setView={setView}
           pinned={pinned}
           setPinned={setPinned}
+          select={select}
           momentMs={momentMs}
           selectMoment={selectMoment}
           stepMoment={stepMoment}
@@ -129,6 +142,7 @@ export function App({ run }: { readonly run: Run }): VNode {
           element={timeline}
         />
         <Lanes run={run} view={view} />
+        <Load run={run} current={current} filter={filter} select={selectOnTimeline} />
         {after}
       </main>
       <Help isOpen={isHelpOpen} close={() => setHelpOpen(false)} />

@@ -12,11 +12,18 @@ export async function startPage<T extends { readonly format: number }>(options: 
     if (data.format !== 1) throw new Error(`its data has format ${String(data.format)}, this page reads 1`);
     root.textContent = '';
     options.show(data, root);
+    window.addEventListener('beforeprint', unfold);
   } catch (error) {
     root.textContent = `This page cannot be shown: ${error instanceof Error ? error.message : String(error)}. It may be incomplete; build it again with "${options.command}".`;
     root.className = 'waiting';
     throw error;
   }
+}
+
+/** Opens all sections, findings and faults before printing, because nothing can be unfolded on paper. */
+function unfold(): void {
+  for (const details of document.querySelectorAll('details:is(.folded, .more-tests, .finding, .findings, .fault-group)'))
+    details.setAttribute('open', '');
 }
 
 /** Decodes the data embedded in the page (Base64, gzip) and removes its text from the document. */

@@ -8,7 +8,7 @@ import { Scenarios } from './scenarios.tsx';
 import { Controls, Coverage, Gate, Grids, Groups, Outcome } from './sections.tsx';
 import { type RunSelection, readSelection, writeSelection } from './selection.ts';
 
-/** The page of a campaign: its outcome, the findings and their frequency, the limits with their measured values, and every run. */
+/** The page of a campaign: its outcome, its scenarios or runs, the findings and their frequency, and the limits with their measured values. */
 export function App({ page }: { readonly page: CampaignPage }): VNode {
   const [selection, setSelection] = useState(() => readSelection(window.location.hash, page.groups.length));
   const table = useRef<HTMLElement | null>(null);
@@ -45,6 +45,8 @@ export function App({ page }: { readonly page: CampaignPage }): VNode {
     table.current?.focus({ preventScroll: true });
   }, []);
 
+  const hasScenarios = page.scenarios.length > 0;
+  const runs = <Runs page={page} selection={selection} setSelection={setSelection} element={table} search={search} />;
   return (
     <>
       <header>
@@ -59,12 +61,12 @@ export function App({ page }: { readonly page: CampaignPage }): VNode {
       <main>
         <Outcome page={page} selectRuns={selectRuns} />
         {page.isLimit ? <Gate gate={page.gate} /> : null}
+        {hasScenarios ? <Scenarios rows={page.scenarios} /> : runs}
         <Groups page={page} selectRuns={selectRuns} />
-        <Scenarios rows={page.scenarios} />
         {page.isLimit ? null : <Gate gate={page.gate} />}
         <Controls controls={page.controls} />
         <Grids grids={page.grids} selectRuns={selectRuns} />
-        <Runs page={page} selection={selection} setSelection={setSelection} element={table} search={search} />
+        {hasScenarios ? runs : null}
         <Goals goals={page.goals} />
         <Coverage page={page} />
       </main>

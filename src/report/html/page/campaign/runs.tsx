@@ -62,7 +62,7 @@ export function Runs({ page, selection, setSelection, element, search }: RunsPro
           </button>
         )}
       </div>
-      <div class="panel wide">
+      <div class="panel wide rows">
         {shown.length === 0 ? (
           <p class="none">No run matches.</p>
         ) : (

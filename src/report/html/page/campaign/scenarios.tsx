@@ -1,45 +1,32 @@
 import type { VNode } from 'preact';
 import type { ScenarioRow } from '../../../campaign/page-data.ts';
-import { formatCount, formatDuration, readable } from '../../../words/index.ts';
+import { formatCount, formatDuration, readable, runStates } from '../../../words/index.ts';
 import { Panel } from '../parts/frame.tsx';
 import { Prose } from '../parts/prose.tsx';
-import { RunLink, State } from './state-sign.tsx';
+import { TestRow } from '../parts/test-row.tsx';
+import { RunLink, signOf, standingName } from './state-sign.tsx';
 
-/** A row for each scenario that has runs of its own. */
-export function Scenarios({ rows }: { readonly rows: readonly ScenarioRow[] }): VNode | null {
-  if (rows.length === 0) return null;
+/** A line for each scenario that has runs of its own, the worst first. */
+export function Scenarios({ rows }: { readonly rows: readonly ScenarioRow[] }): VNode {
+  const worstFirst = [...rows].sort((a, b) => runStates.indexOf(a.worst.state) - runStates.indexOf(b.worst.state));
   return (
-    <Panel id="scenarios" title="Scenarios" isWide>
-      <table class="scenarios">
-        <thead>
-          <tr>
-            <th scope="col">scenario</th>
-            <th scope="col">outcome</th>
-            <th scope="col" class="number">
-              time
-            </th>
-            <th scope="col">result</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map(({ name, description, worst, sameCount, runCount }) => (
-            <tr key={name}>
-              <th scope="row">
-                <RunLink row={worst} text={readable(name)} />
-                <div class="reason">
-                  <Prose text={description} />
-                </div>
-              </th>
-              <td>
-                <State state={worst.state} />
-                {runCount === 1 ? null : <div class="dim">{`${formatCount(sameCount)} of ${formatCount(runCount)} runs`}</div>}
-              </td>
-              <td class="number">{worst.state === 'skipped' || worst.durationMs === undefined ? '' : formatDuration(worst.durationMs)}</td>
-              <td>{readable(worst.headline)}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+    <Panel id="scenarios" title="Scenarios">
+      {worstFirst.map(({ name, description, worst, sameCount, runCount }) => (
+        <TestRow
+          key={name}
+          tone={`standing ${worst.state}`}
+          sign={signOf(worst.state)}
+          outcome={standingName(worst.state)}
+          name={<RunLink row={worst} text={readable(name)} />}
+          time={worst.state === 'skipped' || worst.durationMs === undefined ? '' : formatDuration(worst.durationMs)}
+          figure={`${standingName(worst.state)}${runCount === 1 ? '' : ` in ${formatCount(sameCount)} of ${formatCount(runCount)} runs`}`}
+          remark={readable(worst.headline)}
+        >
+          <p class="reason">
+            <Prose text={description} />
+          </p>
+        </TestRow>
+      ))}
     </Panel>
   );
 }

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { GateResult, GateState } from '../../../../core/index.ts';
 import type { CampaignPage, ControlRow, EntryRow, FindingGroup, MatrixGrid } from '../../../campaign/page-data.ts';
 import { formatCount, nameLimit, plural, readable, runStates, spaced } from '../../../words/index.ts';
-import { Banner, Panel } from '../parts/frame.tsx';
+import { Banner, goTo, Panel } from '../parts/frame.tsx';
 import { OverviewList } from '../parts/overview.tsx';
 import { Prose } from '../parts/prose.tsx';
 import { Commands } from '../parts/tree.tsx';
@@ -44,6 +44,13 @@ export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; rea
               </button>
             </li>
           ))}
+        {page.groups.length === 0 ? null : (
+          <li>
+            <button type="button" onClick={() => goTo('found')}>
+              What was found ↓
+            </button>
+          </li>
+        )}
       </ul>
       {missing.length === 0 ? null : (
         <>
@@ -137,10 +144,14 @@ function Group({ group, runCount, number, selectRuns }: GroupProps): VNode {
       </p>
       {when === undefined ? null : <p>In that run it happened {when}.</p>}
       {scenarios.map(({ name, description }, i) => (
-        <p key={name}>
-          {i === 0 ? 'Scenario' : 'or'} <b>{readable(name)}</b>
-          {description === '' ? null : <Prose text={`: ${description}`} />}
-        </p>
+        <details key={name}>
+          <summary>
+            {i === 0 ? 'Scenario' : 'or'} <b>{readable(name)}</b>
+          </summary>
+          <p class="reason">
+            <Prose text={description} />
+          </p>
+        </details>
       ))}
       <FoldableText text={example} />
       <Steps steps={steps} />

@@ -1,9 +1,10 @@
-import { Fragment, type VNode } from 'preact';
+import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
 import { type Scene, type SceneRow, stateText } from '../../../story/explanation.ts';
-import { describeAttempts, type OperationRows } from '../../../story/run.ts';
-import { brief, formatCount, plural } from '../../../words/index.ts';
+import type { OperationRows } from '../../../story/run.ts';
+import { brief, plural } from '../../../words/index.ts';
 import { useWidth } from '../parts/use-width.ts';
+import type { FaultBar } from './diagram-faults.ts';
 
 /** The width of a diagram that is folded away, and so cannot be measured. */
 const USUAL_WIDTH = 760;
@@ -27,23 +28,36 @@ const CALL_CHARS_MAX = 44;
 const STATE_CHARS_MAX = 14;
 const STATE_LINES = 3;
 const STATE_LINE_HEIGHT = 13;
+export const TEXT_CHARS_MAX = 64;
 const TITLE_CHARS_MAX = 200;
+const FAULT_HEIGHT = 24;
+const FAULT_BAR_HEIGHT = 6;
+const AXIS_HEIGHT = 26;
+
+interface DiagramProps {
+  readonly run: OperationRows;
+  readonly scene: Scene;
+  /** Within the time of the scene. A history file has none. */
+  readonly faults?: readonly FaultBar[];
+}
 
 /**
  * The operations below each other, in the order that explains them, with the point where each may have taken effect and the state after it.
- * Time runs to the right but is not to scale: times in which nothing begins or ends are shortened.
+ * The faults of that time are above and behind them. Time runs to the right but is not to scale: times in which nothing begins or ends are
+ * shortened.
  */
-export function Diagram({ run, scene }: { readonly run: OperationRows; readonly scene: Scene }): VNode {
+export function Diagram({ run, scene, faults = [] }: DiagramProps): VNode {
   const element = useRef<HTMLDivElement | null>(null);
   const frame = frameOf(scene, useWidth(element));
   const { width, left, rowHeight } = frame;
-  const x = timeScale(run, scene, frame);
+  const positions = placeMoments(run, scene, faults, frame);
+  const x = (ms: number): number => positions.get(ms) ?? left;
   const topOf = (i: number): number => {
     const gaps = scene.rows.slice(0, i + 1).filter(({ skipped }) => skipped !== undefined);
-    return TOP + i * rowHeight + gaps.length * GAP_HEIGHT;
+    return TOP + faults.length * FAULT_HEIGHT + i * rowHeight + gaps.length * GAP_HEIGHT;
   };
   const bottom = topOf(scene.rows.length) + 4;
-  const height = bottom + (scene.ordered ? STATE_LINES * STATE_LINE_HEIGHT + 6 : 0);
+  const height = bottom + AXIS_HEIGHT + (scene.ordered ? STATE_LINES * STATE_LINE_HEIGHT + 6 : 0);
   const points = scene.rows.filter(({ pointMs }) => pointMs !== undefined);
   return (
     <div ref={element}>
@@ -53,13 +67,18 @@ export function Diagram({ run, scene }: { readonly run: OperationRows; readonly 
         role="img"
         aria-label={scene.ordered ? 'The operations of the finding, in the order that explains them' : 'The operations, by time'}
       >
+        <path class="band" d={faults.map(({ fromMs, toMs }) => `M${x(fromMs)},0H${x(toMs)}V${bottom}H${x(fromMs)}`).join('')} />
+        {faults.map((fault, i) => (
+          <Fault key={i} fault={fault} y={TOP + i * FAULT_HEIGHT} x={x} width={width} />
+        ))}
+        <Axis run={run} positions={positions} y={bottom} frame={frame} />
         {points.map(({ row, pointMs }) => (
-          <line key={row} class="point" x1={x(pointMs ?? 0)} x2={x(pointMs ?? 0)} y1={TOP - 6} y2={bottom} />
+          <line key={row} class="point" x1={x(pointMs ?? 0)} x2={x(pointMs ?? 0)} y1={topOf(0) - 6} y2={bottom} />
         ))}
         {scene.rows.map((item, i) => (
           <Bar key={item.row} run={run} item={item} y={topOf(i)} x={x} frame={frame} />
         ))}
-        {scene.ordered ? <States points={points} x={x} y={bottom + STATE_LINE_HEIGHT} left={left} width={width} /> : null}
+        {scene.ordered ? <States points={points} x={x} y={bottom + AXIS_HEIGHT + STATE_LINE_HEIGHT} left={left} width={width} /> : null}
       </svg>
     </div>
   );
@@ -77,6 +96,67 @@ function frameOf({ rows }: Scene, availableWidth: number): Frame {
   if (width < WIDE_MIN) return { width, left: LEFT_STACKED, rowHeight: ROW_HEIGHT_STACKED, isStacked: true };
   if (rows.every(({ note }) => note === undefined)) return { width, left: LEFT_PLAIN, rowHeight: ROW_HEIGHT_PLAIN, isStacked: false };
   return { width, left: LEFT_NOTED, rowHeight: ROW_HEIGHT_NOTED, isStacked: false };
+}
+
+interface FaultProps {
+  readonly fault: FaultBar;
+  readonly y: number;
+  readonly x: (ms: number) => number;
+  readonly width: number;
+}
+
+function Fault({ fault: { label, title, fromMs, toMs, isCause }, y, x, width }: FaultProps): VNode {
+  const text = brief(label, Math.floor(width / CHARACTER_WIDTH));
+  return (
+    <g>
+      <title>{title}</title>
+      <text x={Math.min(x(fromMs), width - text.length * CHARACTER_WIDTH)} y={y}>
+        {text}
+      </text>
+      <rect
+        class={isCause ? 'fault cause' : 'fault'}
+        x={x(fromMs)}
+        y={y + 4}
+        width={Math.max(2, x(toMs) - x(fromMs))}
+        height={FAULT_BAR_HEIGHT}
+      />
+    </g>
+  );
+}
+
+interface AxisProps {
+  readonly run: OperationRows;
+  readonly positions: ReadonlyMap<number, number>;
+  readonly y: number;
+  readonly frame: Frame;
+}
+
+/** The last moment has its time, and so has each earlier one for which there is room. */
+function Axis({ run, positions, y, frame: { left, width, isStacked } }: AxisProps): VNode {
+  let freeUntil = Number.POSITIVE_INFINITY;
+  const ticks = [...positions].reverse().flatMap(([ms, at]) => {
+    const text = run.formatMoment(ms);
+    const half = (text.length * CHARACTER_WIDTH) / 2;
+    const middle = Math.min(at, width - half);
+    if (middle + half > freeUntil) return [];
+    freeUntil = middle - half - 6;
+    return { text, at, middle };
+  });
+  return (
+    <g class="ticks">
+      <path class="axis" d={`M${left},${y}H${width - RIGHT}${ticks.map(({ at }) => `M${at},${y}v5`).join('')}`} />
+      {isStacked ? null : (
+        <text x={0} y={y + 17}>
+          not to scale
+        </text>
+      )}
+      {ticks.reverse().map(({ text, middle }) => (
+        <text key={middle} x={middle} y={y + 17} text-anchor="middle">
+          {text}
+        </text>
+      ))}
+    </g>
+  );
 }
 
 function Bar({
@@ -152,7 +232,7 @@ function Bar({
   );
 }
 
-function describeSkipped({ count, state }: NonNullable<SceneRow['skipped']>): string {
+export function describeSkipped({ count, state }: NonNullable<SceneRow['skipped']>): string {
   return `⋮ ${plural(count, 'operation')} not shown, after which the state is ${brief(stateText(state), TEXT_CHARS_MAX)}`;
 }
 
@@ -191,115 +271,14 @@ function States({ points, x, y, left, width }: StatesProps): VNode {
   );
 }
 
-/** Maps times to positions: each distinct moment is at least one step right of the previous one, and slightly more after a long gap. */
-function timeScale(run: OperationRows, { rows }: Scene, { left, width }: Frame): (ms: number) => number {
-  const moments = [
-    ...new Set(rows.flatMap(({ row, pointMs }) => [run.startMs(row), run.endMs(row), ...(pointMs === undefined ? [] : [pointMs])])),
-  ].sort((a, b) => a - b);
+/** The position of each moment, in order. Each is at least one step right of the previous one, and slightly more after a long gap. */
+function placeMoments(run: OperationRows, { rows }: Scene, faults: readonly FaultBar[], { left, width }: Frame): Map<number, number> {
+  const ofRows = rows.flatMap(({ row, pointMs }) => [run.startMs(row), run.endMs(row), pointMs ?? []].flat());
+  const moments = [...new Set([...ofRows, ...faults.flatMap(({ fromMs, toMs }) => [fromMs, toMs])])].sort((a, b) => a - b);
   const gaps = moments.slice(1).map((moment, i) => moment - (moments[i] ?? 0));
   const typical = [...gaps].sort((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 1;
   const positions = [0];
   for (const gap of gaps) positions.push((positions.at(-1) ?? 0) + 1 + Math.min(2, gap / Math.max(typical, 0.001) / 4));
   const scale = (width - left - RIGHT) / Math.max(1, positions.at(-1) ?? 1);
-  const byMoment = new Map(moments.map((moment, i) => [moment, left + (positions[i] ?? 0) * scale]));
-  return (ms) => byMoment.get(ms) ?? left;
-}
-
-const TEXT_CHARS_MAX = 64;
-
-/** The operations of the diagram as a table, for reading and copying. */
-export function OperationsTable({
-  run,
-  scene,
-  pin,
-}: {
-  readonly run: OperationRows;
-  readonly scene: Scene;
-  readonly pin?: RowProps['pin'];
-}): VNode {
-  return (
-    <table class="operations">
-      <thead>
-        <tr>
-          {scene.ordered ? <th scope="col">order</th> : null}
-          <th scope="col">client</th>
-          <th scope="col">call</th>
-          <th scope="col">nodes asked</th>
-          <th scope="col" class="number">
-            from
-          </th>
-          <th scope="col" class="number">
-            to
-          </th>
-          <th scope="col">answer</th>
-          <th scope="col">{scene.ordered ? 'state after' : 'role'}</th>
-        </tr>
-      </thead>
-      <tbody>
-        {scene.before === 0 ? null : (
-          <tr class="dim">
-            <td colSpan={8}>{formatCount(scene.before)} more before these, all explained</td>
-          </tr>
-        )}
-        {scene.rows.map((item) => (
-          <Fragment key={item.row}>
-            {item.skipped === undefined ? null : (
-              <tr class="dim">
-                <td colSpan={8}>{describeSkipped(item.skipped)}</td>
-              </tr>
-            )}
-            <Row run={run} item={item} ordered={scene.ordered} pin={pin} />
-          </Fragment>
-        ))}
-      </tbody>
-    </table>
-  );
-}
-
-interface RowProps {
-  readonly run: OperationRows;
-  readonly item: SceneRow;
-  readonly ordered: boolean;
-  /** Undefined on a page without a timeline. */
-  readonly pin: ((row: number) => void) | undefined;
-}
-
-function Row({ run, item, ordered, pin }: RowProps): VNode {
-  const operation = run.describe(item.row);
-  return (
-    <tr class={item.part}>
-      {ordered ? <td>{item.position === undefined ? '' : formatCount(item.position)}</td> : null}
-      <td>
-        {pin === undefined ? (
-          operation.client
-        ) : (
-          <button type="button" class="link" onClick={() => pin(item.row)}>
-            {operation.client}
-          </button>
-        )}
-      </td>
-      <td>
-        <code title={operation.call}>{brief(operation.call, TEXT_CHARS_MAX)}</code>
-      </td>
-      <td>{describeAttempts(operation)}</td>
-      <td class="number">{run.formatMoment(run.startMs(item.row))}</td>
-      <td class="number">{operation.outcome === 'open' ? 'never' : run.formatMoment(run.endMs(item.row))}</td>
-      <td>
-        <code title={operation.result}>{brief(operation.result, TEXT_CHARS_MAX)}</code>
-      </td>
-      <td>
-        {item.part === 'placed' ? (
-          <code title={item.state ?? ''}>{brief(item.state ?? '', TEXT_CHARS_MAX)}</code>
-        ) : item.part === 'stuck' ? (
-          ordered ? (
-            'cannot be placed'
-          ) : (
-            (item.note ?? 'named by the finding')
-          )
-        ) : (
-          (item.note ?? '')
-        )}
-      </td>
-    </tr>
-  );
+  return new Map(moments.map((moment, i) => [moment, left + (positions[i] ?? 0) * scale]));
 }

@@ -13,10 +13,11 @@ import { describeTraceFields, type TraceLine } from '../../../data/index.ts';
 import { buildProofScene, sceneOf } from '../../../story/explanation.ts';
 import type { Run, TitledFinding } from '../../../story/run.ts';
 import { citedTraceLines, describeClient, type Story, storyOf } from '../../../story/story.ts';
-import { capitalize, failedNodeLines, formatSeconds, plural, readable, withoutHeadline } from '../../../words/index.ts';
+import { capitalize, failedNodeLines, formatSeconds, groupBy, plural, readable, withoutHeadline } from '../../../words/index.ts';
 import { Tree } from '../parts/tree.tsx';
+import { faultsOfScene } from './diagram-faults.ts';
 import { timeOfFinding } from './focus.ts';
-import { cachedFindingKinds, type FindingKind, kindOfFinding, labelOfFinding } from './kinds.ts';
+import { cachedFindingKinds, type FindingKind, labelOfFinding } from './kinds.ts';
 import { Calls } from './views/calls.tsx';
 import { Contradiction, Operations } from './views/linearizability.tsx';
 import { Logs } from './views/logs.tsx';
@@ -30,28 +31,36 @@ interface FindingsProps {
   readonly show: (finding: number, row?: number) => void;
 }
 
-/** The first finding and the harm that clients saw, each with its evidence. The other kinds are folded below them. */
+/**
+ * Each finding that stands by itself and the harm that clients saw after it, with their evidence. Its possible consequences are folded
+ * below it.
+ */
 export function Findings(props: FindingsProps): VNode | null {
   const kinds = cachedFindingKinds(props.run);
   if (kinds.length === 0) return null;
   // Findings without dates, as in runs of earlier releases, are in the order of their severity.
   const isDated = props.run.findings[0]?.finding.when !== undefined;
-  const open = kinds.filter(isOpenAtFirst);
-  const folded = (part: FindingKind['part']): FindingKind[] => kinds.filter((kind) => kind.part === part && !open.includes(kind));
+  const titleAfter = (first: FindingKind | undefined): string => {
+    if (first?.part !== 'first') return 'Findings that are known or prove no violation';
+    return isDated ? `Possible consequences of finding ${first.number}` : 'More findings';
+  };
   return (
     <section aria-labelledby="findings">
       <h2 id="findings">What happened</h2>
-      {open.map((kind) => (
-        <KindPanel key={kind.number} {...props} kind={kind} />
+      {[...groupBy(kinds, ({ outline }) => String(outline))].map(([outline, same]) => (
+        <div key={outline}>
+          {same.filter(isOpenAtFirst).map((kind) => (
+            <KindPanel key={kind.number} {...props} kind={kind} />
+          ))}
+          <FoldedKinds {...props} kinds={same.filter((kind) => !isOpenAtFirst(kind))} title={titleAfter(same[0])} />
+        </div>
       ))}
-      <FoldedKinds {...props} kinds={folded('later')} title={isDated ? 'Possible consequences of finding 1' : 'More findings'} />
-      <FoldedKinds {...props} kinds={folded('other')} title="Findings that are known or prove no violation" />
     </section>
   );
 }
 
 function isOpenAtFirst({ number, part }: FindingKind): boolean {
-  return number === 1 || part === 'harm';
+  return number === 1 || part === 'first' || part === 'harm';
 }
 
 function FoldedKinds({
@@ -110,8 +119,7 @@ function FindingPanel({ run, index, isOpen, repeatCount = 0, show, children }: F
   const story = storyOf(run, finding);
   const transactions = transactionsOf(finding);
   const beforeDifference = describeBeforeDifference(finding);
-  // The top of the page has the scenarios of the first finding.
-  const scenarios = kindOfFinding(run, index)?.part === 'first' && index === 0 ? undefined : nameScenarios(finding);
+  const scenarios = nameScenarios(finding);
   const remarks = [checker, isKnown(finding) ? 'known' : [], repeatCount === 0 ? [] : `${repeatCount + 1} times`].flat();
   const place = (transaction: TransactionView): Placement | undefined => {
     const row = run.rowOfEvent(transaction.invoke);
@@ -178,7 +186,7 @@ function Evidence({ run, found: { finding }, story, show }: EvidenceProps): VNod
         <Logs finding={finding} />
         <TraceExcerpt run={run} finding={finding} />
       </div>
-      <Contradiction run={run} finding={finding} order={order} proof={proof} show={show} />
+      <Contradiction run={run} finding={finding} order={order} proof={proof} show={show} faults={faultsOfScene(run, finding, order).bars} />
       {steps.length === 0 ? null : (
         <details>
           <summary>The checker's message</summary>

@@ -56,9 +56,11 @@ export function timeOfFinding(run: Run, finding: Finding): number | undefined {
   return atMs === undefined ? undefined : Math.min(Math.max(atMs, 0), run.data.endMs);
 }
 
-/** For the first finding of a violation: the wrong answer that is told with it. */
+/** For a finding that stands by itself: the wrong answer that is told with it. */
 export function harmOf(run: Run, index: number): Finding | undefined {
-  const harm = index === 0 ? cachedFindingKinds(run).find(({ part }) => part === 'harm') : undefined;
+  const kinds = cachedFindingKinds(run);
+  const first = kinds.find(({ part, findings }) => part === 'first' && findings[0] === index);
+  const harm = kinds.find(({ part, outline }) => part === 'harm' && outline === first?.outline);
   return harm && run.findings[harm.findings[0]]?.finding;
 }
 

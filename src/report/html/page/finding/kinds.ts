@@ -1,16 +1,20 @@
 /** The findings of a run by kind, in the order in which the page tells them. */
-import { addTo, getOrInsert, isKnown, keyOfClass } from '../../../../core/index.ts';
-import { classOfFinding, outlineViolation } from '../../../../findings/index.ts';
+import { getOrInsert, keyOfClass } from '../../../../core/index.ts';
+import { classOfFinding, outlineFindings, type ReportedFinding } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 
 export interface FindingKind {
   /** From 1. */
   readonly number: number;
+  /** Index into the outlines of the run, or `NO_OUTLINE` if the part is `other`. */
+  readonly outline: number;
   /** `first`, `harm` and `later` are those of `Outline`. `other`: it is known, or proves no violation. */
   readonly part: 'first' | 'harm' | 'later' | 'other';
   /** Indexes into the run's findings, the earliest first, unless the harm is a later one. */
   readonly findings: readonly [number, ...number[]];
 }
+
+const NO_OUTLINE = -1;
 
 const kindsByRun = new WeakMap<Run, readonly FindingKind[]>();
 
@@ -18,24 +22,27 @@ export function cachedFindingKinds(run: Run): readonly FindingKind[] {
   return getOrInsert(kindsByRun, run, () => sortIntoKinds(run));
 }
 
+/** The kinds that the page shows unfolded have the lowest numbers. */
 function sortIntoKinds({ data: { plan, verdict }, findings }: Run): FindingKind[] {
-  const harm = verdict.outcome === 'violation' ? outlineViolation(verdict.results)?.harm?.finding : undefined;
-  const byClass = new Map<string, number[]>();
-  for (const [index, found] of findings.entries()) addTo(byClass, keyOfClass(classOfFinding(found, plan)), index);
-  const partOf = (index: number): FindingKind['part'] => {
-    const found = findings[index];
-    if (found === undefined || verdict.outcome !== 'violation') return 'other';
-    if (isKnown(found.finding) || verdict.results[found.checker]?.verdict !== 'invalid') return 'other';
-    if (index === 0) return 'first';
-    return found.finding === harm ? 'harm' : 'later';
+  const outlines = verdict.outcome === 'violation' ? outlineFindings(verdict.results) : [];
+  const indexes = new Map(findings.map(({ finding }, index) => [finding, index]));
+  const kinds = new Map<string, Omit<FindingKind, 'number'> & { readonly findings: [number, ...number[]] }>();
+  const add = (found: ReportedFinding | undefined, outline: number, part: FindingKind['part']): void => {
+    const index = found && indexes.get(found.finding);
+    if (found === undefined || index === undefined) return;
+    indexes.delete(found.finding);
+    const key = `${outline} ${keyOfClass(classOfFinding(found, plan))}`;
+    const kind = kinds.get(key);
+    if (kind === undefined) kinds.set(key, { outline, part, findings: [index] });
+    else kind.findings.push(index);
   };
-  const harmIndex = findings.findIndex(({ finding }) => finding === harm);
-  const order = ['first', 'harm', 'later', 'other'];
-  return [...byClass.values()]
-    .map((same) => (same.includes(harmIndex) && same[0] !== 0 ? [harmIndex, ...same.filter((index) => index !== harmIndex)] : same))
-    .map(([head = 0, ...repeats]) => ({ part: partOf(head), findings: [head, ...repeats] as const }))
-    .sort((a, b) => order.indexOf(a.part) - order.indexOf(b.part))
-    .map((kind, i) => ({ ...kind, number: i + 1 }));
+  for (const [i, { first, harm }] of outlines.entries()) {
+    add(first, i, 'first');
+    add(harm, i, 'harm');
+  }
+  for (const [i, { later }] of outlines.entries()) for (const found of later) add(found, i, 'later');
+  for (const found of findings) add(found, NO_OUTLINE, 'other');
+  return [...kinds.values()].map((kind, i) => ({ ...kind, number: i + 1 }));
 }
 
 export function kindOfFinding(run: Run, index: number): FindingKind | undefined {

@@ -6,7 +6,8 @@ import { buildProofScene, readExplanation, type Scene, sceneOf } from '../../../
 import type { OperationRows } from '../../../story/run.ts';
 import { operationRolesByRow } from '../../../story/story.ts';
 import { formatCount, plural, readable } from '../../../words/index.ts';
-import { Diagram, OperationsTable } from '../finding/diagram.tsx';
+import { Diagram } from '../finding/diagram.tsx';
+import { OperationsTable } from '../finding/operations-table.tsx';
 import { Contradiction } from '../finding/views/linearizability.tsx';
 
 const ROWS_PER_PAGE = 25;

@@ -7,11 +7,19 @@ import { hasRoles, type Run } from '../../../story/run.ts';
 import { describeAffected, formatCount, formatMs, formatSeconds, nameFaultState, plural, readable, spaced } from '../../../words/index.ts';
 import { centerOn, type View } from '../timeline/layout.ts';
 import { FaultSummaryTable } from './fault-summary.tsx';
-import { describeKeyCount, type FaultFigures, faultFigures, limitsReached, messagesAffected, ruleFigures } from './figures.ts';
+import {
+  describeFaultCount,
+  describeKeyCount,
+  type FaultFigures,
+  faultFigures,
+  limitsReached,
+  messagesAffected,
+  ruleFigures,
+} from './figures.ts';
 import { Panel } from './frame.tsx';
 import { Facts } from './tree.tsx';
 
-/** With more faults than this, the groups are folded. */
+/** With more faults than this, the groups are folded, and so is the section unless a group needs attention. */
 const UNFOLDED_MAX = 12;
 
 interface FaultsProps {
@@ -25,10 +33,12 @@ export function Faults({ run, setView, timeline }: FaultsProps): VNode {
   const { faults } = run.data;
   const jump = (span: Span): void => showSpan({ run, setView, timeline }, span);
   if (hasManyFaults(run)) return <ManyFaults run={run} jump={jump} />;
+  const groups = groupFaults(run);
+  const isFolded = faults.length > UNFOLDED_MAX && !groups.some(({ needsAttention }) => needsAttention);
   return (
-    <Panel id="faults" title="Faults and their effects" isWide>
+    <Panel id="faults" title="Faults and their effects" isWide isFolded={isFolded} summary={describeFaultCount(run.data.verdict)}>
       {faults.length === 0 ? <p class="none">The plan has no faults.</p> : null}
-      {groupFaults(run).map((group) => (
+      {groups.map((group) => (
         <details key={group.title} class="fault-group" open={group.needsAttention || faults.length <= UNFOLDED_MAX}>
           <summary>
             <b>{group.title}</b> <span class="dim">{group.summary}</span>

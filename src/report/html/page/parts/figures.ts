@@ -1,4 +1,4 @@
-import { drawnFaultsMax, isJsonObject, type Json, type JsonObject, type RunSummary } from '../../../../core/index.ts';
+import { drawnFaultsMax, type FaultReport, isJsonObject, type Json, type JsonObject, type RunSummary } from '../../../../core/index.ts';
 import { ROLE_CHANGES_MAX } from '../../../data/index.ts';
 import type { Run } from '../../../story/run.ts';
 import {
@@ -53,6 +53,14 @@ export function describeFaultCount(run: RunSummary): string {
   const faults = dueFaults(run);
   const { missing } = countFaultStates(faults);
   return `${describeEffectiveFaults(faults)}${missing === 0 ? '' : `, ${formatCount(missing)} failed`}`;
+}
+
+/** `after f2 (partition)` for `after f2`. Scenarios and goals store only the ids of the faults that are their evidence. */
+export function explainFaultIds(text: string, faults: readonly FaultReport[]): string {
+  return text.replace(/\b[a-z][\w-]*\d\b(?! \()/g, (word) => {
+    const kind = faults.find(({ id }) => id === word)?.kind;
+    return kind === undefined ? word : `${word} (${kind})`;
+  });
 }
 
 /** Empty if the operations have no keys. The keys of operations that are left out are not known. */

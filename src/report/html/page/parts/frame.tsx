@@ -35,15 +35,38 @@ interface PanelProps {
   readonly title: ComponentChildren;
   /** The content scrolls sideways if it does not fit. */
   readonly isWide?: boolean;
+  /** Only the heading and the summary are shown until the reader unfolds the section. */
+  readonly isFolded?: boolean;
+  readonly summary?: string;
   readonly children: ComponentChildren;
 }
 
 /** A section with a heading. */
-export function Panel({ id, title, isWide = false, children }: PanelProps): VNode {
+export function Panel({ id, title, isWide = false, isFolded = false, summary, children }: PanelProps): VNode {
+  const heading = <h2 id={id}>{title}</h2>;
+  const content = <div class={isWide ? 'panel wide' : 'panel'}>{children}</div>;
   return (
     <section aria-labelledby={id}>
-      <h2 id={id}>{title}</h2>
-      <div class={isWide ? 'panel wide' : 'panel'}>{children}</div>
+      {isFolded ? (
+        <details class="folded">
+          <summary>
+            {heading} {summary}
+          </summary>
+          {content}
+        </details>
+      ) : (
+        [heading, content]
+      )}
     </section>
   );
+}
+
+/** Unfolds the element and scrolls to it. The focus follows, so that the keyboard continues from there. */
+export function goTo(id: string): void {
+  const element = document.getElementById(id);
+  if (element === null) return;
+  element.closest('details')?.setAttribute('open', '');
+  element.tabIndex = -1;
+  element.focus({ preventScroll: true });
+  element.scrollIntoView();
 }

@@ -1,23 +1,27 @@
 import type { VNode } from 'preact';
-import { describeUntested, type Goal, isLinkPlace } from '../../../../core/index.ts';
-import { readable, titleOfGoal } from '../../../words/index.ts';
+import { describePlace, describeUntested, type FaultReport, type Goal, isLinkPlace } from '../../../../core/index.ts';
+import { plural, readable, titleOfGoal } from '../../../words/index.ts';
+import { explainFaultIds } from './figures.ts';
 import { Panel } from './frame.tsx';
 import { Prose } from './prose.tsx';
 
 interface GoalsProps {
   readonly goals: readonly Goal[] | undefined;
   readonly extent?: string | undefined;
+  readonly faults?: readonly FaultReport[];
 }
 
 /** What each service and link was tested with, and below that the goals of the whole run. Earlier releases stored none. */
-export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
-  if (goals.length === 0) return null;
+export function Goals({ goals: stored = [], extent, faults = [] }: GoalsProps): VNode | null {
+  if (stored.length === 0) return null;
+  const goals = stored.map((goal) => (goal.evidence === undefined ? goal : { ...goal, evidence: explainFaultIds(goal.evidence, faults) }));
+  const metCount = goals.filter(({ evidence }) => evidence !== undefined).length;
   const placed = goals.flatMap((goal) => (goal.place === undefined ? [] : { ...goal, place: goal.place }));
   const places = [...new Set(placed.map(({ place }) => place))].sort((a, b) => Number(isLinkPlace(a)) - Number(isLinkPlace(b)));
   const untested = describeUntested(goals);
   const ofRun = goals.filter(({ place }) => place === undefined);
   return (
-    <Panel id="goals" title="What was tested" isWide>
+    <Panel id="goals" title="What was tested" isWide isFolded summary={`${metCount} of ${plural(goals.length, 'goal')} met`}>
       {extent === undefined ? null : <p>Tested with {extent}.</p>}
       {untested === undefined ? null : (
         <p>
@@ -28,7 +32,7 @@ export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
         <tbody>
           {places.map((place) => (
             <tr key={place}>
-              <th scope="row">{readable(place)}</th>
+              <th scope="row">{readable(describePlace(place))}</th>
               <td>
                 <ul>{placed.map((goal) => (goal.place === place ? <PlacedGoal key={goal.id ?? goal.what} goal={goal} /> : null))}</ul>
               </td>

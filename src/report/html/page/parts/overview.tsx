@@ -1,5 +1,6 @@
 /** The overview at the top of each page. */
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import { capitalize, type OverviewRow, readable } from '../../../words/index.ts';
 import { Prose } from './prose.tsx';
 
@@ -7,19 +8,30 @@ export function OverviewList({ rows }: { readonly rows: readonly OverviewRow[] }
   if (rows.length === 0) return null;
   return (
     <dl class="overview">
-      {rows.map(({ label, lines }) => (
-        <div key={label}>
-          <dt>{capitalize(label)}</dt>
-          <dd>
-            {label === 'to accept' ? (
-              <Entries lines={lines} />
-            ) : (
-              lines.map((line) => <div key={line}>{isAdvice(label) ? <Prose text={line} /> : readable(line)}</div>)
-            )}
-          </dd>
+      {rows.map((row) => (
+        <div key={row.label}>
+          <dt>{capitalize(row.label)}</dt>
+          <dd>{row.label === 'to accept' ? <Entries lines={row.lines} /> : <Lines {...row} />}</dd>
         </div>
       ))}
     </dl>
+  );
+}
+
+/** The short form of a row, and on request all of it. */
+function Lines({ label, lines, briefly = lines }: OverviewRow): VNode {
+  const [isFull, setFull] = useState(false);
+  return (
+    <>
+      {(isFull ? lines : briefly).map((line) => (
+        <div key={line}>{isAdvice(label) ? <Prose text={line} /> : readable(line)}</div>
+      ))}
+      {briefly.join() === lines.join() ? null : (
+        <button type="button" aria-expanded={isFull} onClick={() => setFull(!isFull)}>
+          {isFull ? 'briefly' : 'in full'}
+        </button>
+      )}
+    </>
   );
 }
 

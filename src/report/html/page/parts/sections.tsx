@@ -1,41 +1,26 @@
 import type { VNode } from 'preact';
-import { type CheckerResult, describeImage, type Finding, isSkipped, openGoals, type Verdict } from '../../../../core/index.ts';
-import { adviceFor, describeClientLoss, describeWhen, nameScenarios, transactionsOf } from '../../../../findings/index.ts';
+import { type CheckerResult, describeImage, isSkipped, type Verdict } from '../../../../core/index.ts';
 import type { Run } from '../../../story/run.ts';
 import {
   checkerReason,
   countRules,
   describeDuration,
-  describeFailedScenarios,
-  describeFigures,
-  describeLimit,
   describeLoad,
-  describeOps,
   explainOutcome,
-  failedNodeLines,
-  formatCount,
   formatDuration,
   formatMs,
   formatNumber,
-  levelLines,
-  nextStepCommands,
   onlyMeasures,
-  outcomeByGate,
-  overviewOfRun,
-  overviewRows,
   plural,
   readable,
   spaced,
-  summaryLines,
   titleOfChecker,
 } from '../../../words/index.ts';
-import { describeBlame } from '../finding/blame.ts';
-import { describeFaultCount, describeKeyCount, messagesAffected, remainingFigures, ruleFigures } from './figures.ts';
-import { Banner, Chips, Panel } from './frame.tsx';
+import { remainingFigures } from './figures.ts';
+import { Panel } from './frame.tsx';
 import { readLanes } from './lanes.tsx';
-import { OverviewList } from './overview.tsx';
 import { Prose } from './prose.tsx';
-import { Commands, Tree } from './tree.tsx';
+import { Facts, Tree } from './tree.tsx';
 
 export function Header({ run: { data }, openHelp }: { readonly run: Run; readonly openHelp: () => void }): VNode {
   const { plan, verdict } = data;
@@ -56,138 +41,24 @@ export function Header({ run: { data }, openHelp }: { readonly run: Run; readonl
   );
 }
 
-/** The top of the page: the outcome, the coverage, and the command to repeat the run. */
-export function Outcome({ run }: { readonly run: Run }): VNode {
-  const { verdict } = run.data;
-  const { headline, lede } = explainOutcome(verdict);
-  const [first] = run.findings;
-  const isViolation = verdict.outcome === 'violation' && first !== undefined;
-  // The card of a crash has its log.
-  const log = isViolation ? [] : failedNodeLines(verdict);
-  const isExpected = verdict.outcome === 'violation' && verdict.expected === true;
-  const state = isSkipped(verdict) ? 'skipped' : verdict.outcome;
-  const word = isExpected ? 'violation, expected by the suite' : state;
-  const own = { tone: isExpected ? 'expected' : state, word, headline: readable(headline) } as const;
-  const advice = verdict.outcome === 'inconclusive' ? [...new Set(openGoals(verdict.goals).map((goal) => goal.advice))] : [];
-  // The findings that fail the run follow in full.
-  const rows = [
-    ...overviewRows(overviewOfRun(verdict), () => true).filter(({ label }) => label !== 'expected'),
-    { label: isViolation ? 'recovery' : 'scenario', lines: describeFailedScenarios(verdict) },
-    { label: 'gate', lines: (verdict.missedLimits ?? []).map(describeLimit) },
-    { label: 'try', lines: advice },
-  ];
-  return (
-    <Banner {...(outcomeByGate(verdict) ?? own)}>
-      {isViolation ? <Answers run={run} finding={first.finding} /> : <p class="lede">{readable(lede, { lines: true })}</p>}
-      {log.length === 0 ? null : <pre class="log">{log.map((line) => readable(line, { lines: true })).join('\n')}</pre>}
-      {isExpected ? <p class="note">The suite expects this violation, so the run counts as a pass.</p> : null}
-      <OverviewList rows={rows.filter(({ lines }) => lines.length > 0)} />
-      <Note verdict={verdict} />
-      <Chips label="Coverage" items={coverage(run)} />
-      <Commands commands={nextStepCommands(verdict)} />
-    </Banner>
-  );
-}
-
-/** What a reader asks first about a violation. What went wrong is the headline, and a question without an answer is left out. */
-function Answers({ run, finding }: { readonly run: Run; readonly finding: Finding }): VNode {
-  const { plan, verdict, bugs } = run.data;
-  const { nodes, variants } = plan.system;
-  const planted = [...new Set(Object.values(variants))].map((name) => {
-    const at = nodes.filter((node) => variants[node] === name);
-    const what = bugs[name] === undefined ? '' : `: ${bugs[name]}`;
-    return `${name}, in ${at.length === nodes.length ? 'every node' : at.join(' ')}${what}`;
-  });
-  const levels = Object.values(verdict.results).flatMap(levelLines);
-  const summary = Object.values(verdict.results).flatMap(summaryLines);
-  const loss = describeClientLoss(verdict);
-  const advice = adviceFor(finding);
-  const rows = [
-    // The finding's own panel ends with its conclusion.
-    ['What clients lost', loss === transactionsOf(finding)?.conclusion ? undefined : loss],
-    ['Which node did it', describeBlame(run, finding)],
-    ['Levels', levels.length === 0 ? undefined : levels.join(' ')],
-    ['Summary', summary.length === 0 ? undefined : summary.join(' ')],
-    ['Planted bug', planted.length === 0 ? undefined : planted.join('; ')],
-    ['Usual cause', advice?.cause],
-    ['Usual fix', advice?.fix],
-  ] as const;
-  return (
-    <dl class="answers">
-      <Circumstances finding={finding} />
-      {rows.map(([question, answer]) =>
-        answer === undefined ? null : (
-          <div key={question}>
-            <dt>{question}</dt>
-            <dd>{ownTexts.includes(question) ? <Prose text={answer} /> : readable(answer)}</dd>
-          </div>
-        ),
-      )}
-    </dl>
-  );
-}
-
-/** Other answers quote the values of clients, in which a backtick means nothing. */
-const ownTexts: readonly string[] = ['Planted bug', 'Usual cause', 'Usual fix'];
-
-/** Runs of earlier releases have no dates. */
-function Circumstances({ finding }: { readonly finding: Finding }): VNode | null {
-  const when = describeWhen(finding);
-  if (when === undefined) return null;
-  const { scenarios = [] } = finding;
-  return (
-    <>
-      <div>
-        <dt>When</dt>
-        <dd>{when}</dd>
-      </div>
-      {scenarios.map((scenario, i) => (
-        <div key={scenario.name}>
-          <dt>{i === 0 ? 'Scenario' : 'or'}</dt>
-          <dd>
-            <b>{nameScenarios({ scenarios: [scenario] })}</b>
-            {scenario.description === undefined ? null : <Prose text={`: ${scenario.description}`} />}
-          </dd>
-        </div>
-      ))}
-    </>
-  );
-}
-
-/** The note of a run; for a shrunk run this is its story, line by line. For a pass the note is already part of the verdict's sentences. */
-function Note({ verdict: { note, outcome } }: { readonly verdict: Run['data']['verdict'] }): VNode | null {
-  if (note === undefined || outcome === 'pass') return null;
-  return <p class="note">{readable(note, { lines: true })}</p>;
-}
-
-function coverage(run: Run): string[] {
-  const { verdict, elections, operations, lags } = run.data;
-  const affected = messagesAffected(run);
-  const rules = ruleFigures(run);
-  return [
-    describeOps(verdict.ops),
-    describeFaultCount(verdict),
-    elections === 0 ? '' : plural(elections, 'election'),
-    affected === 0 ? '' : `${plural(affected, 'message')} cut, delayed, doubled or held`,
-    rules.count === 0 || run.data.plan.workload.invariants !== undefined
-      ? ''
-      : `${rules.exercised} of ${plural(rules.count, 'safety rule')} checked`,
-    describeKeyCount(run),
-    ...describeFigures(verdict.results),
-    operations.omitted === 0 ? '' : `${formatCount(operations.omitted)} operations are not drawn`,
-    lags.length === 0 ? '' : `Faultline stalled ${lags.length === 1 ? 'once' : plural(lags.length, 'time')}`,
-  ].filter((chip) => chip !== '');
-}
-
 const signs: Readonly<Record<Verdict, string>> = { valid: '✓', invalid: '✗', unknown: '?' };
 /** If there are more counts, they are folded. */
 const COUNTS_SHOWN_MAX = 20;
 
 /** Each checker's verdict, its reason, and how much it checked. */
 export function Checkers({ run }: { readonly run: Run }): VNode {
-  const results = Object.entries(run.data.verdict.results).filter(([name, result]) => !onlyMeasures(name, result));
+  const { verdict } = run.data;
+  const results = Object.entries(verdict.results).filter(([name, result]) => !onlyMeasures(name, result));
+  const isPass = verdict.outcome === 'pass' && !isSkipped(verdict);
   return (
-    <Panel id="checkers" title="Verdict by checker" isWide>
+    <Panel
+      id="checkers"
+      title="Verdict by checker"
+      isWide
+      isFolded={isPass}
+      summary={results.map(([name]) => readable(titleOfChecker(name))).join(', ')}
+    >
+      {isPass ? <p class="reason">{readable(explainOutcome(verdict).lede)}</p> : null}
       {results.length === 0 ? <p class="none">No checker has a result.</p> : null}
       <table>
         <tbody>
@@ -202,7 +73,7 @@ export function Checkers({ run }: { readonly run: Run }): VNode {
               <td>
                 <span class={`verdict ${result.verdict}`}>{result.verdict}</span>
                 {result.findings.length === 0 ? null : <span class="dim"> {formatFindingCount(run, name, result.findings.length)}</span>}
-                <Reason text={checkerReason(run.data.verdict, name)} />
+                <Reason text={checkerReason(verdict, name)} />
                 <Counts {...result} />
                 <RulesNotEvaluated result={result} />
               </td>
@@ -265,6 +136,9 @@ function Counts({ counts = {}, rules }: Pick<CheckerResult, 'counts' | 'rules'>)
   );
 }
 
+/** The figures of these checkers are folded. Those of a workload or of a user's checker are shown. */
+const ofEveryRun: readonly string[] = ['performance', 'statistics', 'liveness'];
+
 export function Performance({ run }: { readonly run: Run }): VNode | null {
   const figures = Object.entries(run.data.verdict.results).filter(
     // Results of rules and of `linearizability`, and lanes, are shown elsewhere.
@@ -276,7 +150,13 @@ export function Performance({ run }: { readonly run: Run }): VNode | null {
   return (
     <>
       {figures.map(([name, { data }]) => (
-        <Panel key={name} id={`figures-${name}`} title={name === 'performance' ? 'Performance and availability' : name} isWide>
+        <Panel
+          key={name}
+          id={`figures-${name}`}
+          title={name === 'performance' ? 'Performance and availability' : name}
+          isWide
+          isFolded={ofEveryRun.includes(name)}
+        >
           <Tree value={remainingFigures(name, data ?? null)} />
         </Panel>
       ))}
@@ -309,14 +189,7 @@ export function WhatWasRun({ run }: { readonly run: Run }): VNode {
   ];
   return (
     <Panel id="what" title="What was run">
-      <dl>
-        {rows.map(([name, value]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>{readable(value)}</dd>
-          </div>
-        ))}
-      </dl>
+      <Facts rows={rows.map(([name, value]) => [name, readable(value)])} />
     </Panel>
   );
 }
@@ -326,7 +199,7 @@ export function LogTails({ run }: { readonly run: Run }): VNode | null {
   const tails = Object.entries(run.data.logTails).filter(([, lines]) => lines.length > 0);
   if (tails.length === 0) return null;
   return (
-    <Panel id="logs" title="Last lines of the logs">
+    <Panel id="logs" title="Last lines of the logs" isFolded={run.data.verdict.outcome === 'pass'}>
       <p class="log-files">
         Whole logs, in the run's folder:
         {tails.map(([node]) => (

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { describePlace } from '../../../../core/index.ts';
 import { absent } from '../../../data/index.ts';
 import { describeAttempts, epochText, type Run } from '../../../story/run.ts';
 import { faultClause, faultsDuring, leadersAt } from '../../../story/story.ts';
@@ -114,7 +115,7 @@ function Scenario({ hit: { result, span } }: { readonly hit: Extract<Hit, { kind
       </p>
       <Facts
         rows={[
-          ['place', readable(result.place ?? '')],
+          ['place', readable(describePlace(result.place ?? ''))],
           ['ran', `${formatSeconds(span.fromMs)} to ${formatSeconds(span.toMs)}, with the checks after it`],
           ['result', nameScenarioState(result)],
         ]}

@@ -1,3 +1,4 @@
+import { describePlace } from '../../../../core/index.ts';
 import { readable } from '../../../words/index.ts';
 import { label, labelWithin, type Stage, visiblePixelSpan } from './layout.ts';
 
@@ -16,7 +17,7 @@ export function drawScenarios(stage: Stage, current: number): void {
     const y = top + row * lane;
     context.fillStyle = isMarked ? theme.red : theme.follower;
     context.fillRect(seen.x, y + 1, Math.max(1, seen.width - 1), lane - 2);
-    const text = readable(result.place === undefined ? result.scenario : `${result.scenario} at ${result.place}`);
+    const text = readable(result.place === undefined ? result.scenario : `${result.scenario} at ${describePlace(result.place)}`);
     labelWithin(stage, text, seen.x + 4, y + lane / 2 + 0.5, seen.width - 7, isMarked ? theme.panel : theme.ink);
   }
 }

@@ -1,18 +1,17 @@
 import type { Run } from '../../../story/run.ts';
 import { citedTraceLines, storyOf } from '../../../story/story.ts';
 import { describeAffected, formatSeconds, namePhase, readable } from '../../../words/index.ts';
-import type { Filter } from '../filter.ts';
 import { harmOf, timeOfFinding } from '../finding/focus.ts';
 import { cachedFindingKinds, labelOfFinding } from '../finding/kinds.ts';
 import { drawMessages } from './draw-messages.ts';
-import { drawApplied, drawClocks, drawNodes, drawService, visibleRows } from './draw-nodes.ts';
-import { drawLatency, drawOperations, drawRate } from './draw-operations.ts';
+import { drawApplied, drawClocks, drawNodes, drawService } from './draw-nodes.ts';
+import { drawOperations } from './draw-operations.ts';
 import { drawScenarios } from './draw-scenarios.ts';
 import { drawInfluence } from './influence.ts';
 import { chooseAxisTicks, hatch, label, labelWithin, type Stage, smallFont, visiblePixelSpan, xOf } from './layout.ts';
 import { placeLabels } from './place-labels.ts';
 
-const TICK_WIDTH = 90;
+const TICK_WIDTH = 70;
 const FLAG_WIDTH = 20;
 const CAUSE_WIDTH_MIN = 4;
 /** With more faults in view, their shades would add up and darken all panels, so none are drawn. */
@@ -21,12 +20,7 @@ const BANDS_MAX = 500;
 const LABEL_WIDTH_MIN = 10;
 
 /** Draws all panels: first the shading behind them, then each panel, then the marks on top. */
-export function draw(base: Omit<Stage, 'rows'>, filter: Filter | undefined, current: number): void {
-  const stage = { ...base, rows: visibleRows(base.run, base.view, filter) };
-  const { context, layout, ratio } = stage;
-  context.setTransform(ratio, 0, 0, ratio, 0, 0);
-  context.clearRect(0, 0, layout.width, layout.height);
-  context.textBaseline = 'middle';
+export function drawTimeline(stage: Stage, current: number): void {
   drawGrid(stage);
   drawBands(stage);
   drawPhases(stage);
@@ -36,27 +30,27 @@ export function draw(base: Omit<Stage, 'rows'>, filter: Filter | undefined, curr
   drawInfluence(stage);
   drawMessages(stage);
   drawOperations(stage);
-  drawLatency(stage);
   drawService(stage);
-  drawRate(stage);
   drawApplied(stage);
   drawClocks(stage);
   drawFindings(stage, current);
   drawFindingMarks(stage, current);
 }
 
-function drawGrid(stage: Stage): void {
+/** The times above the panels, and again below them. */
+export function drawGrid(stage: Stage): void {
   const { context, layout, theme, view } = stage;
   const { ticks, decimals } = chooseAxisTicks(view, layout.plotWidth / TICK_WIDTH);
-  const { axis } = layout.panels;
+  const { axis, lowerAxis } = layout.panels;
   for (const tick of ticks) {
     const x = Math.round(xOf(stage, tick)) + 0.5;
     context.fillStyle = theme.line;
-    context.fillRect(x - 0.5, axis.top + axis.height - 4, 1, layout.height - axis.height);
+    context.fillRect(x - 0.5, axis.top + axis.height - 4, 1, lowerAxis.top - axis.height + 4);
     context.textAlign = 'center';
-    label(stage, formatSeconds(tick, decimals), Math.min(x, layout.width - 18), axis.top + axis.height - 11);
+    for (const y of [axis.height - 11, lowerAxis.top + 8]) label(stage, formatSeconds(tick, decimals), Math.min(x, layout.width - 18), y);
   }
   context.textAlign = 'left';
+  label(stage, 'time', 0, lowerAxis.top + 8);
 }
 
 /**
@@ -65,18 +59,18 @@ function drawGrid(stage: Stage): void {
  */
 function drawBands(stage: Stage): void {
   const { context, layout, theme, run } = stage;
-  const { faults } = layout.panels;
+  const { faults, lowerAxis } = layout.panels;
   const top = faults.top + faults.height;
   const bands = run.data.faults.flatMap(({ span, state }) =>
     span === undefined || state === 'missing' || state === 'merged' ? [] : (visiblePixelSpan(stage, span.fromMs, span.toMs) ?? []),
   );
   context.fillStyle = theme.band;
-  if (bands.length <= BANDS_MAX) for (const { x, width } of bands) context.fillRect(x, top, width, layout.height - top);
+  if (bands.length <= BANDS_MAX) for (const { x, width } of bands) context.fillRect(x, top, width, lowerAxis.top - top);
   for (const { fromMs, toMs } of run.data.lags) {
     const seen = visiblePixelSpan(stage, fromMs, toMs);
     if (seen === undefined) continue;
     context.globalAlpha = 0.55;
-    hatch(stage, seen.x, top, Math.max(2, seen.width), layout.height - top, theme.dim, 6);
+    hatch(stage, seen.x, top, Math.max(2, seen.width), lowerAxis.top - top, theme.dim, 6);
     context.globalAlpha = 1;
   }
 }
@@ -101,7 +95,7 @@ export function flagTimes(run: Run, current: number): (number | undefined)[] {
   return run.findings.map(({ finding }, i) => (flagged.has(i) ? timeOfFinding(run, finding) : undefined));
 }
 
-function drawFindings(stage: Stage, current: number): void {
+export function drawFindings(stage: Stage, current: number): void {
   const { context, layout, theme, run } = stage;
   const { axis } = layout.panels;
   context.textAlign = 'center';
@@ -113,7 +107,7 @@ function drawFindings(stage: Stage, current: number): void {
     if (seen === undefined) continue;
     context.fillStyle = theme.red;
     context.globalAlpha = i === current ? 1 : 0.45;
-    context.fillRect(Math.round(seen.x) - 0.5, axis.top + 10, 1.2, layout.height - axis.top - 10);
+    context.fillRect(Math.round(seen.x) - 0.5, axis.top + 10, 1.2, layout.panels.lowerAxis.top - axis.top - 10);
     context.globalAlpha = 1;
     // A flag that would cover that of the current or an earlier finding is left out; its line is still drawn.
     if (flags.some((x) => Math.abs(x - seen.x) < FLAG_WIDTH)) continue;

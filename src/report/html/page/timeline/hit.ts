@@ -4,9 +4,9 @@ import type { Run } from '../../../story/run.ts';
 import type { Filter } from '../filter.ts';
 import { arrivalMs, MESSAGES_DRAWN_MAX, sentMs, visibleMessages, yOfNode } from './draw-messages.ts';
 import { visibleRows } from './draw-nodes.ts';
-import { latencyScale } from './draw-operations.ts';
 import type { Hit } from './layout.ts';
 import { clamp, isWhole, type Layout, msOf, type PanelName, panBy, type Stage, type View, xOf, zoomAt } from './layout.ts';
+import { latencyScale } from './load-series.ts';
 
 const REACH = 5;
 const LATENCY_REACH = 8;

@@ -1,5 +1,6 @@
 import type { ScenarioResult, Span } from '../../../../core/index.ts';
 import type { Run } from '../../../story/run.ts';
+import { readable } from '../../../words/index.ts';
 
 const GUTTER = 92;
 const RIGHT_PAD = 14;
@@ -15,8 +16,17 @@ const NODE_HEIGHT = 19;
 const CLIENTS_HEIGHT = 168;
 const CLIENT_HEIGHT_MIN = 2;
 const CLIENT_HEIGHT_MAX = 15;
-const LATENCY_HEIGHT = 92;
-const RATE_HEIGHT = 54;
+const LOWER_AXIS_HEIGHT = 14;
+const KIND_LANE_HEIGHT = 12;
+/** The last lane has all further kinds of faults. */
+const KIND_LANES_MAX = 12;
+const KIND_CHARACTER_WIDTH = 6.2;
+const LOAD_GUTTER_MIN = 60;
+const LOAD_GUTTER_MAX = 116;
+const LATENCY_HEIGHT = 200;
+const RATE_HEIGHT = 120;
+/** Room above the plots of latency and throughput. */
+const TITLE_HEIGHT = 26;
 const APPLIED_HEIGHT = 48;
 const SERVICE_HEIGHT = 14;
 const CLOCKS_HEIGHT = 44;
@@ -25,7 +35,8 @@ const MESSAGE_LANE_HEIGHT = 26;
 /** Spans that follow each other may overlap this much, because their times are rounded. */
 const TOUCHING_MS = 1;
 const GAP = 12;
-const closeToNext: readonly PanelName[] = ['axis', 'phases', 'scenarios', 'service'];
+const closeToNext: readonly PanelName[] = ['axis', 'phases', 'scenarios', 'lowerAxis'];
+const titled: readonly PanelName[] = ['latency', 'rate'];
 
 /** Position of each panel from the top, in CSS pixels. All panels share one time axis. */
 export interface Layout {
@@ -36,6 +47,8 @@ export interface Layout {
   readonly panels: Readonly<Record<PanelName, Panel>>;
   /** The lane of each fault of the run, by index; undefined for a fault that never began. */
   readonly faultLanes: readonly (number | undefined)[];
+  /** Given if each lane has one kind of fault. */
+  readonly faultLaneNames: readonly string[];
   /** When the next fault in the same lane begins, by index; undefined for the last one of a lane. */
   readonly nextFaultMs: readonly (number | undefined)[];
   readonly scenarioBars: readonly ScenarioBar[];
@@ -48,21 +61,26 @@ interface ScenarioBar {
   readonly lane: number;
 }
 
-export type PanelName =
-  | 'axis'
-  | 'phases'
-  | 'scenarios'
-  | 'faults'
-  | 'nodes'
-  | 'messages'
-  | 'clients'
-  | 'latency'
-  | 'service'
-  | 'rate'
-  | 'applied'
-  | 'clocks';
+/** From top to bottom. */
+const panelNames = [
+  'axis',
+  'phases',
+  'scenarios',
+  'faults',
+  'nodes',
+  'messages',
+  'clients',
+  'service',
+  'applied',
+  'clocks',
+  'latency',
+  'rate',
+  'lowerAxis',
+] as const;
 
-interface Panel {
+export type PanelName = (typeof panelNames)[number];
+
+export interface Panel {
   readonly top: number;
   readonly height: number;
   /** Height of one lane of the panel. */
@@ -79,6 +97,7 @@ export type Hit =
   | { readonly kind: 'finding'; readonly finding: number; readonly atMs: number }
   | { readonly kind: 'time'; readonly atMs: number };
 
+/** The layout of the timeline. */
 export function layoutFor(run: Run, width: number): Layout {
   const { data, laneCount } = run;
   const { lanes: faultLanes, nextMs: nextFaultMs, count: faultLaneCount } = packSpans(data.faults, FAULT_LANES_MAX);
@@ -86,43 +105,70 @@ export function layoutFor(run: Run, width: number): Layout {
   const scenarios = packSpans(attempts, SCENARIO_LANES_MAX);
   const clientLane = Math.min(Math.max(CLIENTS_HEIGHT / Math.max(1, laneCount), CLIENT_HEIGHT_MIN), CLIENT_HEIGHT_MAX);
   const client = clientLane > 4 ? Math.floor(clientLane) : clientLane;
-  const axis = AXIS_HEIGHT + (run.findings.length > 0 ? FLAGS_HEIGHT : 0);
   const applied = data.nodes.some(({ applied: { value } }) => value.length > 0) ? APPLIED_HEIGHT : 0;
   const clocks = data.nodes.some(({ clock: { value } }) => value.length > 0) ? CLOCKS_HEIGHT : 0;
   const messageLaneCount = data.nodes.length + data.messages.services.length;
   const messageLane =
-    data.messages.count + data.messages.omitted === 0
-      ? 0
-      : Math.min(MESSAGE_LANE_HEIGHT, Math.floor(MESSAGES_HEIGHT_MAX / Math.max(1, messageLaneCount)) || 1);
-  const heights: readonly (readonly [PanelName, number, number])[] = [
-    ['axis', axis, axis],
-    ['phases', data.phases.length > 0 ? PHASE_HEIGHT : 0, PHASE_HEIGHT],
-    ['scenarios', scenarios.count * SCENARIO_LANE_HEIGHT, SCENARIO_LANE_HEIGHT],
-    ['faults', faultLaneCount * FAULT_LANE_HEIGHT, FAULT_LANE_HEIGHT],
-    ['nodes', data.nodes.length * NODE_HEIGHT, NODE_HEIGHT],
-    ['messages', messageLane * messageLaneCount, messageLane],
-    ['clients', Math.ceil(laneCount * client), client],
-    ['latency', LATENCY_HEIGHT, LATENCY_HEIGHT],
-    ['service', SERVICE_HEIGHT, SERVICE_HEIGHT],
-    ['rate', RATE_HEIGHT, RATE_HEIGHT],
-    ['applied', applied, applied],
-    ['clocks', clocks, clocks],
-  ];
+    data.messages.count === 0 ? 0 : Math.min(MESSAGE_LANE_HEIGHT, Math.floor(MESSAGES_HEIGHT_MAX / Math.max(1, messageLaneCount)) || 1);
+  const lanes: Lanes = {
+    phases: [Math.min(1, data.phases.length), PHASE_HEIGHT],
+    scenarios: [scenarios.count, SCENARIO_LANE_HEIGHT],
+    faults: [faultLaneCount, FAULT_LANE_HEIGHT],
+    nodes: [data.nodes.length, NODE_HEIGHT],
+    messages: [messageLaneCount, messageLane],
+    clients: [laneCount, client],
+    service: [1, SERVICE_HEIGHT],
+    applied: [1, applied],
+    clocks: [1, clocks],
+  };
+  return {
+    ...stackPanels(run, width, GUTTER, lanes),
+    faultLanes,
+    nextFaultMs,
+    scenarioBars: attempts.map((attempt, i) => ({ ...attempt, lane: scenarios.lanes[i] ?? 0 })),
+  };
+}
+
+/** The layout of the plot of latency and throughput. It leaves out the faults that had no effect. */
+export function layoutForLoad(run: Run, width: number): Layout {
+  const kinds = run.data.faults.map(({ kind, state }) => (state === 'in-force' || state === 'unended' ? readable(kind) : undefined));
+  const all = [...new Set(kinds)].filter((kind) => kind !== undefined);
+  const names = all.length > KIND_LANES_MAX ? [...all.slice(0, KIND_LANES_MAX - 1), 'other faults'] : all;
+  const gutter = Math.min(LOAD_GUTTER_MAX, Math.max(LOAD_GUTTER_MIN, ...names.map(({ length }) => length * KIND_CHARACTER_WIDTH + 4)));
+  const lanes: Lanes = { faults: [names.length, KIND_LANE_HEIGHT], latency: [1, LATENCY_HEIGHT], rate: [1, RATE_HEIGHT] };
+  return {
+    ...stackPanels(run, width, Math.round(gutter), lanes),
+    faultLanes: kinds.map((kind) => (kind === undefined ? undefined : Math.min(all.indexOf(kind), KIND_LANES_MAX - 1))),
+    faultLaneNames: names,
+  };
+}
+
+/** For each panel that a picture has: the number of its lanes, and the height of one. */
+type Lanes = Partial<Record<PanelName, readonly [count: number, height: number]>>;
+
+/** The panels below each other, between two time axes. */
+function stackPanels(run: Run, width: number, plotLeft: number, between: Lanes): Layout {
+  const axis = AXIS_HEIGHT + (run.findings.length > 0 ? FLAGS_HEIGHT : 0);
+  const lanes: Lanes = { ...between, axis: [1, axis], lowerAxis: [1, LOWER_AXIS_HEIGHT] };
   let top = 0;
   const panels: Partial<Record<PanelName, Panel>> = {};
-  for (const [name, height, lane] of heights) {
+  for (const name of panelNames) {
+    const [count, lane] = lanes[name] ?? [0, 0];
+    const height = Math.ceil(count * lane);
+    if (height > 0 && titled.includes(name)) top += TITLE_HEIGHT;
     panels[name] = { top, height, lane };
     top += height === 0 ? 0 : height + (closeToNext.includes(name) ? 4 : GAP);
   }
   return {
     width,
     height: top,
-    plotLeft: GUTTER,
-    plotWidth: Math.max(50, width - GUTTER - RIGHT_PAD),
+    plotLeft,
+    plotWidth: Math.max(50, width - plotLeft - RIGHT_PAD),
     panels: panels as Record<PanelName, Panel>,
-    faultLanes,
-    nextFaultMs,
-    scenarioBars: attempts.map((attempt, i) => ({ ...attempt, lane: scenarios.lanes[i] ?? 0 })),
+    faultLanes: [],
+    faultLaneNames: [],
+    nextFaultMs: [],
+    scenarioBars: [],
   };
 }
 
@@ -194,12 +240,16 @@ export function isWhole(view: View, endMs: number): boolean {
 
 /** Round times for the axis, about `count` of them, and the number of decimals needed to distinguish them. */
 export function chooseAxisTicks({ fromMs, toMs }: View, count: number): { readonly ticks: readonly number[]; readonly decimals: number } {
-  const raw = (toMs - fromMs) / Math.max(1, count);
-  const power = 10 ** Math.floor(Math.log10(raw));
-  const step = power * ([1, 2, 5, 10].find((factor) => factor * power >= raw) ?? 10);
+  const step = roundUp((toMs - fromMs) / Math.max(1, count));
   const first = Math.ceil(fromMs / step - 1e-9);
   const ticks = Array.from({ length: Math.max(0, Math.floor(toMs / step + 1e-9) - first + 1) }, (_, i) => (first + i) * step);
   return { ticks, decimals: Math.max(0, Math.ceil(-Math.log10(step / 1000) - 1e-9)) };
+}
+
+/** The next number of the series 1, 2, 5, 10, 20 and so on, which also goes on below 1. */
+export function roundUp(value: number): number {
+  const power = 10 ** Math.floor(Math.log10(value));
+  return power * ([1, 2, 5].find((factor) => factor * power >= value) ?? 10);
 }
 
 /** The context that every panel needs for drawing. */

@@ -1,34 +1,22 @@
 import type { RefObject, VNode } from 'preact';
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { RoleChange } from '../../../data/index.ts';
 import { hasRoles, type Run } from '../../../story/run.ts';
-import { formatCount, formatSeconds, plural, readable } from '../../../words/index.ts';
+import { formatCount, plural, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
 import { cachedFindingKinds, findingAfter, labelOfFinding } from '../finding/kinds.ts';
-import { useWidth } from '../parts/use-width.ts';
 import { Card } from './card.tsx';
-import { draw, flagTimes } from './draw.ts';
-import { hitAt, usePointer } from './hit.ts';
-import type { Hit } from './layout.ts';
-import { isWhole, type Layout, layoutFor, readTheme, type View, wholeRun, xOf } from './layout.ts';
+import { drawTimeline } from './draw.ts';
+import { type Hit, layoutFor } from './layout.ts';
 import { MomentPanel } from './moment-panel.tsx';
+import { Legend, type LegendItem, outcomeItems, Plot, type PlotState, Window } from './plot.tsx';
 
-const WIDTH_MIN = 240;
-const CARD_WIDTH = 320;
-
-interface TimelineProps {
-  readonly run: Run;
-  readonly view: View;
-  readonly setView: (view: View) => void;
-  readonly pinned: Hit | undefined;
+interface TimelineProps extends PlotState {
   readonly setPinned: (hit: Hit | undefined) => void;
-  readonly momentMs: number | undefined;
+  readonly select: (hit: Hit | undefined) => void;
   readonly selectMoment: (atMs: number | undefined) => void;
   readonly stepMoment: (direction: 1 | -1) => void;
-  /** Index of the current finding; -1 for none. */
-  readonly current: number;
   readonly show: (finding: number) => void;
-  readonly filter: Filter | undefined;
   readonly filterText: string;
   readonly setFilterText: (text: string) => void;
   readonly filterInput: RefObject<HTMLInputElement | null>;
@@ -37,34 +25,7 @@ interface TimelineProps {
 
 /** The whole run on one time axis. */
 export function Timeline(props: TimelineProps): VNode {
-  const { run, view, setView, pinned, setPinned, momentMs, selectMoment, current, show, filter, element } = props;
-  const plot = useRef<HTMLDivElement | null>(null);
-  const canvas = useRef<HTMLCanvasElement | null>(null);
-  const width = Math.max(WIDTH_MIN, useWidth(plot));
-  const layout = useMemo(() => layoutFor(run, width), [run, width]);
-  const findingTimes = useMemo(() => flagTimes(run, current), [run, current]);
-  const [hover, setHover] = useState<{ readonly hit: Hit; readonly x: number; readonly y: number } | undefined>(undefined);
-  const [dragged, setDragged] = useState<{ readonly fromX: number; readonly toX: number } | undefined>(undefined);
-
-  useDrawing(canvas, run, view, layout, pinned, filter, current);
-  usePointer(plot, run, view, layout, {
-    setView,
-    onDrag: setDragged,
-    onLeave: () => setHover(undefined),
-    onMove: (x, y) => {
-      const hit = hitAt({ run, view, layout, filter }, x, y, findingTimes);
-      setHover(hit === undefined ? undefined : { hit, x, y });
-    },
-    onClick: (x, y) => {
-      const hit = hitAt({ run, view, layout, filter }, x, y, findingTimes);
-      if (hit?.kind === 'finding') return show(hit.finding);
-      setPinned(hit?.kind === 'time' ? undefined : hit);
-      selectMoment(hit?.atMs);
-    },
-  });
-
-  const { endMs } = run.data;
-  const { lag, text } = summarizeTimeline(run);
+  const { run, pinned, setPinned, momentMs, selectMoment, current, show, filter, element } = props;
   return (
     <section ref={element} aria-labelledby="run" class="timeline">
       <div class="heading">
@@ -77,48 +38,31 @@ export function Timeline(props: TimelineProps): VNode {
           input={props.filterInput}
         />
         {run.findings.length === 0 ? null : <Steps run={run} current={current} show={show} />}
-        <span class="window">
-          {formatSeconds(view.fromMs, 3)} to {formatSeconds(view.toMs, 3)} of {formatSeconds(endMs, 3)}
-        </span>
-        <button type="button" disabled={isWhole(view, endMs)} onClick={() => setView(wholeRun(endMs))}>
-          show all <kbd>0</kbd>
-        </button>
+        <Window {...props} shortcut="0" />
       </div>
       <div class="panel">
-        <div
-          class="plot"
-          ref={plot}
-          style={{ height: `${layout.height}px` }}
-          // biome-ignore lint/a11y/noNoninteractiveTabindex: the plot takes keys (move, zoom), so it must be reachable by Tab.
-          tabIndex={0}
-          role="application"
-          aria-label={text}
-          aria-describedby="run-keys"
-        >
-          <canvas ref={canvas} />
-          {momentMs === undefined || momentMs < view.fromMs || momentMs > view.toMs ? null : (
-            <div class="cursor selected" style={{ left: `${Math.round(xOf({ view, layout }, momentMs))}px` }} />
-          )}
-          {hover === undefined ? null : <div class="cursor" style={{ left: `${Math.round(xOf({ view, layout }, hover.hit.atMs))}px` }} />}
-          {dragged === undefined ? null : (
-            <div class="drag" style={{ left: `${dragged.fromX}px`, width: `${dragged.toX - dragged.fromX}px` }} />
-          )}
-          {hover === undefined || dragged !== undefined ? null : (
-            <div class="hover" style={cardPlace(hover.x, hover.y, layout)}>
-              <Card run={run} hit={hover.hit} />
-            </div>
-          )}
-        </div>
+        <Plot
+          {...props}
+          layOut={layoutFor}
+          draw={drawTimeline}
+          onClick={props.select}
+          // The plot takes keys (move, zoom), so it must be reachable by Tab.
+          attributes={{
+            class: 'plot',
+            tabIndex: 0,
+            role: 'application',
+            'aria-label': summarizeTimeline(run),
+            'aria-describedby': 'run-keys',
+          }}
+        />
         {momentMs === undefined ? null : (
           <MomentPanel run={run} atMs={momentMs} current={current} select={selectMoment} step={props.stepMoment} />
         )}
         {pinned === undefined ? null : <Card run={run} hit={pinned} onClose={() => setPinned(undefined)} />}
-        <Legend run={run} lag={lag} />
+        <Legend items={legendItems(run)} />
       </div>
       <p class="keys" id="run-keys">
-        wheel or drag to zoom, shift-drag moves, <kbd>W</kbd> <kbd>A</kbd> <kbd>S</kbd> <kbd>D</kbd> zoom and move, <kbd>0</kbd> shows all,{' '}
-        <kbd>.</kbd> <kbd>,</kbd> next and previous finding, click selects a moment, <kbd>E</kbd> <kbd>Q</kbd> next and previous moment,{' '}
-        <kbd>Esc</kbd> clears, <kbd>/</kbd> filters, <kbd>?</kbd> lists all keys
+        Drag or turn the wheel to zoom, and click to select a moment. <kbd>?</kbd> lists the keys.
       </p>
     </section>
   );
@@ -141,52 +85,8 @@ function Steps({ run, current, show }: Pick<TimelineProps, 'run' | 'current' | '
   );
 }
 
-function summarizeTimeline({ data, laneCount, findings }: Run): { readonly lag: boolean; readonly text: string } {
-  const text = `Timeline of ${plural(data.operations.count, 'operation')} of ${plural(laneCount, 'client')}, ${plural(data.faults.length, 'fault')}, ${plural(data.nodes.length, 'node')} and ${plural(findings.length, 'finding')}; the tables of this page have the same data`;
-  return { lag: data.lags.length > 0, text };
-}
-
-function cardPlace(x: number, y: number, layout: Layout): { left: string; top: string } {
-  const left = x + 16 + CARD_WIDTH > layout.width ? Math.max(0, x - CARD_WIDTH - 12) : x + 16;
-  return { left: `${left}px`, top: `${y + 14}px` };
-}
-
-/** Redraws after a change, at most once per frame, and when the system switches between light and dark. */
-function useDrawing(
-  canvas: RefObject<HTMLCanvasElement | null>,
-  run: Run,
-  view: View,
-  layout: Layout,
-  pinned: Hit | undefined,
-  filter: Filter | undefined,
-  current: number,
-): void {
-  const [scheme, setScheme] = useState(0);
-  useEffect(() => {
-    const media = window.matchMedia('(prefers-color-scheme: dark)');
-    const onChange = () => setScheme((count) => count + 1);
-    media.addEventListener('change', onChange);
-    return () => media.removeEventListener('change', onChange);
-  }, []);
-  useLayoutEffect(() => {
-    const frame = requestAnimationFrame(() => {
-      const target = canvas.current;
-      const context = target?.getContext('2d') ?? null;
-      if (target === null || context === null) return;
-      const ratio = window.devicePixelRatio || 1;
-      const width = Math.round(layout.width * ratio);
-      const height = Math.round(layout.height * ratio);
-      if (target.width !== width || target.height !== height) {
-        target.width = width;
-        target.height = height;
-        target.style.width = `${layout.width}px`;
-        target.style.height = `${layout.height}px`;
-      }
-      draw({ context, ratio, run, view, layout, theme: readTheme(), pinned }, filter, current);
-      performance.mark('faultline-drawn');
-    });
-    return () => cancelAnimationFrame(frame);
-  }, [canvas, run, view, layout, pinned, filter, current, scheme]);
+function summarizeTimeline({ data, laneCount, findings }: Run): string {
+  return `Timeline of ${plural(data.operations.count, 'operation')} of ${plural(laneCount, 'client')}, ${plural(data.faults.length, 'fault')}, ${plural(data.nodes.length, 'node')} and ${plural(findings.length, 'finding')}; the tables of this page have the same data`;
 }
 
 /** The filter is applied after a pause in typing, because it searches up to a million operations. */
@@ -237,67 +137,33 @@ function FilterBox({ filter, text, setText, total, input }: FilterBoxProps): VNo
   );
 }
 
-/** Number of items at the start of the list that are outcomes of operations. */
-const OUTCOMES = 4;
-
-const items: readonly (readonly [string, string])[] = [
-  ['ok', 'ok'],
-  ['no', 'rejected'],
-  ['fail', 'failed for certain'],
-  ['info', 'unknown'],
-  ['down', 'down'],
-  ['paused', 'paused'],
-  ['band', 'fault active'],
-];
+/** The meaning of the colours on the time axis. */
+function legendItems(run: Run): LegendItem[] {
+  const { verdict, messages, lags } = run.data;
+  const items = [...outcomeItems, ...nodeItems(run)];
+  items.push(['swatch down', 'down'], ['swatch paused', 'paused'], ['swatch band', 'fault active']);
+  if (verdict.faults.some(({ restarts = [] }) => restarts.length > 0)) items.push(['swatch restart', 'graceful restart']);
+  if (messages.count > 0) {
+    if (hasRoles(run)) items.push(['stroke', 'message from a leader'], ['stroke answer', 'from another node']);
+    else items.push(['stroke', 'message']);
+    items.push(['stroke lost', '✕ lost'], ['stroke risk', 'may be lost']);
+  }
+  if (lags.length > 0) items.push(['swatch lag', 'Faultline stalled']);
+  return items;
+}
 
 /** The roles that nodes reported, or `up` if they report none. */
-function nodeItems(run: Run): readonly (readonly [string, string])[] {
-  if (!hasRoles(run)) return [['up', 'up']];
+function nodeItems(run: Run): LegendItem[] {
+  if (!hasRoles(run)) return [['swatch up', 'up']];
   const changes = run.data.nodes.flatMap(({ roles }) => roles);
   const ordinary = run.ordinaryRole;
-  const named = (name: string, isIncluded: (change: RoleChange) => boolean): (readonly [string, string])[] => {
+  const named = (name: string, isIncluded: (change: RoleChange) => boolean): LegendItem[] => {
     const roles = [...new Set(changes.filter(isIncluded).map(({ role }) => readable(role)))];
-    return roles.length === 0 ? [] : [[name, roles.join(', ')]];
+    return roles.length === 0 ? [] : [[`swatch ${name}`, roles.join(', ')]];
   };
   return [
     ...named('leader', ({ leads }) => leads === true),
     ...named('other-role', ({ leads, role }) => leads !== true && role !== ordinary),
     ...named('follower', ({ leads, role }) => leads !== true && role === ordinary),
   ];
-}
-
-function messageItems(run: Run): readonly (readonly [string, string])[] {
-  const byRole = [
-    ['message', 'message from a leader'],
-    ['answer', 'from another node'],
-  ] as const;
-  return [...(hasRoles(run) ? byRole : ([['message', 'message']] as const)), ['lost', '✕ lost'], ['risk', 'may be lost']];
-}
-
-/** The meaning of the colours on the time axis. */
-function Legend({ run, lag }: { readonly run: Run; readonly lag: boolean }): VNode {
-  const shown = [...items.slice(0, OUTCOMES), ...nodeItems(run), ...items.slice(OUTCOMES)];
-  if (run.data.verdict.faults.some(({ restarts = [] }) => restarts.length > 0)) shown.push(['restart', 'graceful restart']);
-  return (
-    <ul class="legend" aria-label="Colours">
-      {shown.map(([name, text]) => (
-        <li key={name}>
-          <i class={`swatch ${name}`} />
-          {text}
-        </li>
-      ))}
-      {(run.data.messages.count > 0 ? messageItems(run) : []).map(([name, text]) => (
-        <li key={name}>
-          <i class={`stroke ${name}`} />
-          {text}
-        </li>
-      ))}
-      {lag ? (
-        <li>
-          <i class="swatch lag" />
-          Faultline stalled
-        </li>
-      ) : null}
-    </ul>
-  );
 }

@@ -3,8 +3,11 @@ import type { Finding } from '../../../../../core/index.ts';
 import { PROOF_ROWS_MAX, readExplanation, type Scene, type SmallestProof } from '../../../../story/explanation.ts';
 import type { OperationRows, Run } from '../../../../story/run.ts';
 import { anchorOf } from '../../../../story/story.ts';
-import { Diagram, OperationsTable } from '../diagram.tsx';
+import { plural } from '../../../../words/index.ts';
+import { Diagram } from '../diagram.tsx';
+import { type FaultBar, faultsOfScene } from '../diagram-faults.ts';
 import { describeMoment, whyNotSentences } from '../facts.ts';
+import { OperationsTable } from '../operations-table.tsx';
 
 interface Props {
   readonly run: Run;
@@ -21,12 +24,14 @@ export function Operations({ run, finding, order, proof, steps, show }: Props & 
   const anchor = anchorOf(run, finding);
   const state = finding.states?.at(-1);
   const smallest = proof === undefined ? undefined : readExplanation(run, finding)?.smallest;
+  const { bars, omitted } = faultsOfScene(run, finding, main);
   return (
     <>
       <div class={main === undefined ? '' : 'why'}>
         {main === undefined ? null : (
           <div>
-            <Diagram run={run} scene={main} />
+            <Diagram run={run} scene={main} faults={bars} />
+            {omitted === 0 ? null : <p class="caption">The timeline has {plural(omitted, 'more fault')} of this time.</p>}
             {smallest === undefined ? null : <p class="caption">{describeProof(smallest)}</p>}
           </div>
         )}
@@ -46,10 +51,12 @@ export function Operations({ run, finding, order, proof, steps, show }: Props & 
 interface ContradictionProps extends Omit<Props, 'run' | 'show'> {
   readonly run: OperationRows;
   readonly show?: () => void;
+  /** Those in the time of `order`. */
+  readonly faults?: readonly FaultBar[];
 }
 
 /** Why no order explains the operations. */
-export function Contradiction({ run, finding, order, proof, show }: ContradictionProps): VNode | null {
+export function Contradiction({ run, finding, order, proof, show, faults = [] }: ContradictionProps): VNode | null {
   const explanation = readExplanation(run, finding);
   const why = explanation === undefined ? [] : whyNotSentences(run, explanation);
   if (why.length === 0) return null;
@@ -59,7 +66,7 @@ export function Contradiction({ run, finding, order, proof, show }: Contradictio
       <Sentences sentences={why} />
       {proof === undefined || order === undefined ? null : (
         <>
-          <Diagram run={run} scene={order} />
+          <Diagram run={run} scene={order} faults={faults} />
           <div class="scroll">
             <OperationsTable run={run} scene={order} pin={show} />
           </div>
