@@ -139,7 +139,7 @@ function chart(runs: readonly ListedRun[], { name, of, format }: Metric, isLarge
 }
 
 const smallChart = { width: 150, height: 30, left: 4, margin: 4, bottom: 4 };
-const largeChart = { width: 400, height: 140, left: 58, margin: 10, bottom: 22 };
+const largeChart = { width: 310, height: 130, left: 58, margin: 10, bottom: 22 };
 
 /** A shape in the colour of a run's outcome, which links to the run. */
 function mark(run: ListedRun, shape: VNode, detail = ''): VNode {

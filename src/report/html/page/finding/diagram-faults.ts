@@ -16,7 +16,7 @@ export interface FaultBar extends Span {
   readonly isCause: boolean;
 }
 
-/** If there are too many, causes are chosen first, then the faults during the wrong answer, and then the earliest. */
+/** If there are too many, causes are chosen first, then the faults during the wrong answer, and then the last ones before it. */
 export function faultsOfScene(run: Run, { cause }: Finding, scene: Scene | undefined): { bars: FaultBar[]; omitted: number } {
   const rows = scene?.rows ?? [];
   const spanOf = (some: readonly SceneRow[]): [fromMs: number, toMs: number] => [
@@ -26,8 +26,9 @@ export function faultsOfScene(run: Run, { cause }: Finding, scene: Scene | undef
   const [fromMs, toMs] = spanOf(rows);
   const all = faultsDuring(run, fromMs, toMs);
   const isCause = ({ id }: FaultInterval): boolean => cause?.faults.includes(id) === true;
-  const duringAnswer = faultsDuring(run, ...spanOf(rows.filter(({ part }) => part === 'stuck')));
-  const chosen = [...new Set([...all.filter(isCause), ...duringAnswer, ...all])].slice(0, BARS_MAX);
+  const [askedMs, answeredMs] = spanOf(rows.filter(({ part }) => part === 'stuck'));
+  const nearAnswer = [...faultsDuring(run, askedMs, answeredMs), ...faultsDuring(run, fromMs, answeredMs).reverse()];
+  const chosen = [...new Set([...all.filter(isCause), ...nearAnswer, ...all])].slice(0, BARS_MAX);
   const bars = all.flatMap((fault): FaultBar[] => {
     const { span } = fault;
     if (span === undefined || !chosen.includes(fault)) return [];

@@ -31,6 +31,12 @@ describe('a run of which the page has a sample', () => {
   });
 });
 
+it('spaces the decades evenly, also below the fastest operation', () => {
+  const scale = latencyScale(openRun(collectReport(makeLongRun({ seconds: 1, operationsPerSecond: 1000 }))));
+  expect(scale.decadesMs).toEqual([0.1, 1, 10]);
+  expect(scale.decadesMs.map(scale.y)).toEqual([1, 0.5, 0]);
+});
+
 it('takes quantiles only from enough successes', () => {
   const bucket = { fromMs: 0, rates: [] };
   expect(quantilesOf({ ...bucket, latenciesMs: [1, 2] })).toEqual([]);

@@ -34,7 +34,7 @@ export function latencyScale(run: Run): LatencyScale {
     const top = Math.ceil(Math.log10(highMs));
     return {
       decadesMs: Array.from({ length: top - bottom + 1 }, (_, i) => 10 ** (bottom + i)),
-      y: (ms) => (top - Math.log10(Math.max(ms, lowMs))) / (top - bottom),
+      y: (ms) => (top - Math.log10(Math.max(ms, 10 ** bottom))) / (top - bottom),
     };
   });
 }

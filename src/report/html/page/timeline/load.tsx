@@ -20,7 +20,7 @@ interface LoadProps extends Pick<PlotState, 'run' | 'current' | 'filter'> {
 
 /** Latency and throughput with the faults behind them. The plot has a view of its own, so it begins with the whole run. */
 export function Load({ select, ...state }: LoadProps): VNode | null {
-  const { endMs, operations, verdict } = state.run.data;
+  const { endMs, operations, omitted, verdict } = state.run.data;
   const [view, setView] = useState(() => wholeRun(endMs));
   if (operations.count === 0) return null;
   const { sampling } = operations;
@@ -47,6 +47,7 @@ export function Load({ select, ...state }: LoadProps): VNode | null {
       </div>
       <p class="caption">
         {sampling === undefined ? '' : `Estimated from ${describeShare(sampling.share)} of the operations. `}
+        {omitted.faultEvents === 0 ? '' : 'The later faults are drawn only near findings. '}
         {state.filter === undefined ? '' : 'Only the operations that match the filter. '}
         Drag to zoom. Click a point or a fault to see it on the timeline.
       </p>
