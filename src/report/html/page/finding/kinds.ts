@@ -45,7 +45,7 @@ function sortIntoKinds({ data: { plan, verdict }, findings }: Run): FindingKind[
   return [...kinds.values()].map((kind, i) => ({ ...kind, number: i + 1 }));
 }
 
-export function kindOfFinding(run: Run, index: number): FindingKind | undefined {
+function kindOfFinding(run: Run, index: number): FindingKind | undefined {
   return cachedFindingKinds(run).find(({ findings }) => findings.includes(index));
 }
 
