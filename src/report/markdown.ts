@@ -172,7 +172,7 @@ function scenarioSection({ summary: { runs, violated } }: CampaignDocument): str
 }
 
 function caseOfScenario({ name, outcome, durationMs, downtime, remark = '' }: PlayedScenario): ScenarioCase {
-  return { name, state: statesOfScenarios[outcome], cells: [formatDuration(durationMs), downtime ? formatDowntime(downtime) : '', remark] };
+  return { name, state: statesOfScenarios[outcome], cells: [durationMs ? formatDuration(durationMs) : '', downtime ? formatDowntime(downtime) : '', remark] };
 }
 
 function casesOfRuns(all: readonly RunSummary[]): ScenarioCase[] {

@@ -12,6 +12,8 @@ import {
 import { describeFinding, findingsInOrder } from '../../findings/index.ts';
 import { describeUnseen, groupBy, type RunState } from '../words/index.ts';
 
+const DURATION_MIN_MS: Ms = 50;
+
 /**
  * - `failed`: a finding is dated to it, or the system did not serve in or after it.
  * - `passed`: it was triggered, and had ended before any finding.
@@ -32,7 +34,8 @@ export const statesOfScenarios: Readonly<Record<ScenarioOutcome, RunState>> = {
 export interface PlayedScenario {
   readonly name: string;
   readonly outcome: ScenarioOutcome;
-  readonly durationMs: Ms;
+  /** Absent if it has only chosen the faults of a later phase, or run beside others. */
+  readonly durationMs?: Ms;
   readonly downtime?: { readonly ms: Ms; readonly isCutShort?: true };
   /** What failed, or what was missing. Absent for a pass that has seen its situation. */
   readonly remark?: string;
@@ -53,8 +56,7 @@ export function playedScenarios(run: Recorded): PlayedScenario[] {
     return {
       name,
       ...judgeScenario(results, headline, soundUntilMs),
-      durationMs: durationOf(results),
-      ...defined({ downtime: downtimeIn(name, run) }),
+      ...defined({ durationMs: durationOf(results), downtime: downtimeIn(name, run) }),
     };
   });
 }
@@ -98,9 +100,10 @@ function judgeScenario(
 }
 
 /** One attempt may serve several places. */
-function durationOf(results: readonly ScenarioResult[]): Ms {
+function durationOf(results: readonly ScenarioResult[]): Ms | undefined {
   const spans = withoutOverlaps(results.flatMap((result) => result.spans));
-  return spans.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+  const durationMs = spans.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+  return durationMs < DURATION_MIN_MS ? undefined : durationMs;
 }
 
 /** The longest at any place. */

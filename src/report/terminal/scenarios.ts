@@ -20,8 +20,6 @@ type Listed = Pick<RunSummary, 'plan' | 'seed' | 'onlyScenario'>;
 /** The lines of a run are printed one by one, before its other scenarios are known. This fits the names of ours. */
 const NAME_WIDTH = 24;
 const TIME_WIDTH = 7;
-/** A shorter scenario has only chosen the faults of a later phase. */
-const TIME_SHOWN_MIN_MS: Ms = 50;
 const marks = {
   pass: { sign: '✓', color: 'green' },
   expected: { sign: '✓', color: 'green' },
@@ -77,7 +75,7 @@ interface TestCase {
 
 function caseLine({ name, state, durationMs, downtime, remark }: TestCase, colors: Colors): string {
   const { sign, color } = marks[state];
-  const time = durationMs === undefined || durationMs < TIME_SHOWN_MIN_MS ? '' : formatSeconds(durationMs, 1);
+  const time = durationMs === undefined ? '' : formatSeconds(durationMs, 1);
   const texts = [readable(oneLine(remark)), downtime === undefined ? '' : colors.dim(`downtime ${formatDowntime(downtime)}`)];
   const title = state === 'violation' ? colors.red(`${sign} ${name}`) : `${colors[color](sign)} ${name}`;
   return `${title}  ${time.padStart(TIME_WIDTH)}  ${texts.filter((text) => text !== '').join('; ')}`.trimEnd();

@@ -42,8 +42,8 @@ function isAdvice(label: string): boolean {
 function Entries({ lines }: Pick<OverviewRow, 'lines'>): VNode {
   return (
     <details>
-      <summary>Give a reason, and add the entry to the suite or to the file of --known</summary>
-      <pre>{['known:', ...lines.map((line) => `  - ${readable(line)}`)].join('\n')}</pre>
+      <summary>Run the command with a reason, or add the entries to the suite yourself</summary>
+      <pre>{lines.map((line) => readable(line)).join('\n')}</pre>
     </details>
   );
 }

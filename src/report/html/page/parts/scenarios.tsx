@@ -28,6 +28,7 @@ const TIMES_SHOWN_MAX = 4;
 const looks: Readonly<Record<ScenarioOutcome, { readonly tone: string; readonly sign: string }>> = {
   failed: { tone: 'invalid', sign: '✗' },
   passed: { tone: 'valid', sign: '✓' },
+  'after-finding': { tone: 'dim', sign: '–' },
   'not-triggered': { tone: 'unknown', sign: '?' },
 };
 
@@ -99,7 +100,7 @@ function Scenario({ run, name, played, results, jump }: ScenarioProps): VNode {
       {...(outcome === undefined ? { tone: 'dim', sign: '–' } : looks[outcome])}
       outcome={state}
       name={readable(name)}
-      time={played === undefined ? '' : formatDuration(played.durationMs)}
+      time={played?.durationMs === undefined ? '' : formatDuration(played.durationMs)}
       figure={played?.downtime === undefined ? '' : `downtime ${formatDowntime(played.downtime)}`}
       remark={readable(played?.remark ?? places ?? (played === undefined ? state : ''))}
     >
