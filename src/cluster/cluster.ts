@@ -10,6 +10,7 @@ import type {
   JsonObject,
   Link,
   Links,
+  LogExplanation,
   Ms,
   NodeId,
   Probe,
@@ -189,6 +190,8 @@ export interface NodeDeath {
   readonly how: string;
   /** The node's last output, at most 32 lines. If it ends with a longer stack trace, these are the first lines of the stack trace. */
   readonly lastLines: readonly string[];
+  /** Its error, from all the output of this boot. Absent if `lastLines` is all that is known. */
+  readonly explanation?: LogExplanation;
   /** Set if an uncaught error has ended it. */
   readonly uncaught?: UncaughtError;
   /** It was not ready yet. */

@@ -34,6 +34,14 @@ const frame = /^\s+at \S/;
 const expected =
   /\bE(?:CONN\w+|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH)\b|Connect|Socket|socket hang up|fetch failed|BrokenPipe|EOF|EndOfStream|ClosedChannel|CancelledKey|UnknownHost|NoRouteToHost|java\.io\.IOException|Time(?:d ?)?[Oo]ut|Interrupt|SignalException|AbortError/;
 
+export function isExpectedError(line: string): boolean {
+  return expected.test(line);
+}
+
+/** The words of a line that looks like an error. They only choose what is quoted, and decide no verdict. */
+export const errorWords: RegExp =
+  /\b(?:error|fatal|fail\w*|cannot|can't|could not|unable|unknown|invalid|bad|refused|denied|in use|not found|no such|missing)\b/i;
+
 export interface LoggedError {
   readonly text: string;
   /** Whether such an error usually ends its process. */

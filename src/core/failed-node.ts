@@ -1,4 +1,4 @@
-import { fatalReport, rubyError, TRACEBACK, withoutColors } from './error-lines.ts';
+import { errorWords, fatalReport, rubyError, TRACEBACK, withoutColors } from './error-lines.ts';
 import type { NodeId } from './operation.ts';
 
 /**
@@ -11,7 +11,9 @@ export interface FailedNode {
   readonly what: string;
   /** The error at the end of the node's log: `Error: Cannot find module './store.js'`. Absent if there is none. */
   readonly why?: string;
-  /** The last useful lines of its log, at most `USEFUL_LINES_MAX`. */
+  /** Without `why`: an error further up in the log of this boot. The record does not show that it has ended the node. */
+  readonly logged?: string;
+  /** The last useful lines of its log, at most `USEFUL_LINES_MAX`. They contain `why` or `logged`. */
   readonly lastLines: readonly string[];
   /** Path of the whole log. */
   readonly logFile?: string;
@@ -19,7 +21,11 @@ export interface FailedNode {
   readonly expected?: string;
 }
 
+export type LogExplanation = Pick<FailedNode, 'why' | 'logged' | 'lastLines'>;
+
 export const USEFUL_LINES_MAX = 12;
+/** If a log names no error, one of this many last lines is quoted. */
+const QUOTED_FROM_LAST = 3;
 /** Frames shown of each stack: the first ones show the location. */
 const FRAMES_MAX = 4;
 /** Maximum of other lines after an error at the end of a log: other threads write until the process has ended. */
@@ -35,7 +41,7 @@ export function describeExit(how: string): string {
 }
 
 /** Reads from the end of a node's log why the node failed. */
-export function explainLog(log: readonly string[]): Pick<FailedNode, 'why' | 'lastLines'> {
+export function explainLog(log: readonly string[]): LogExplanation {
   const lines = log.map((line) => withoutColors(line).trimEnd()).filter((line) => !empty.test(line));
   const error = findError(lines);
   if (error === undefined) return { lastLines: lines.slice(-USEFUL_LINES_MAX) };
@@ -44,6 +50,20 @@ export function explainLog(log: readonly string[]): Pick<FailedNode, 'why' | 'la
   const isLocation = line.startsWith('thread ') && line.endsWith(':');
   const why = `${line} ${(isLocation ? lines[error.at + 1] : lines.slice(error.at).findLast(isCause)) ?? ''}`.trimEnd();
   return { why, lastLines: error.from < error.at ? endOfTraceback(lines, error) : beginningOfStack(lines.slice(error.at)) };
+}
+
+/** The line to quote from the end of a log without an error. Undefined if it ends with the details of a longer report. */
+export function quotedLastLine(lastLines: readonly string[]): string | undefined {
+  const isDetail = (line: string): boolean => /^(?:\s|#\d+ |\d+: )/.test(line) || !/[\p{L}\d]/u.test(line);
+  const candidates = lastLines.slice(-QUOTED_FROM_LAST).filter((line) => !isDetail(line));
+  return candidates.findLast((line) => errorWords.test(line)) ?? candidates.at(-1);
+}
+
+/** At most this many consecutive lines of a node's excerpt, with the line that its headline quotes. */
+export function linesWithError({ why, logged, lastLines }: LogExplanation, countMax: number): readonly string[] {
+  const quoted = (why ?? logged ?? quotedLastLine(lastLines))?.trim();
+  const at = lastLines.findIndex((line) => line.trim() !== '' && quoted?.startsWith(line.trim()));
+  return at < countMax ? lastLines.slice(0, countMax) : lastLines.slice(Math.min(at, lastLines.length - countMax)).slice(0, countMax);
 }
 
 /** The line of a failed command's output that says most: its error, or else its last line that belongs to no stack. */
@@ -84,10 +104,12 @@ const otherFrame = /^(?:#\d+ |stack (?:back)?trace(?:back)?:|\(Use `node )/i;
 /** Lines without information about the node: Node's version, and frames within Node itself. */
 const empty = /^$|^Node\.js v\d|^\s+at (?:.*\()?node:internal\//;
 
+export const isEmptyLine = (line: string): boolean => empty.test(line);
+
 const frame = /^\s+at |^\s*\.\.\. \d+ more/;
 
 /** Node, Java, Go and Rust write the error first: its first frames show the location, and each cause has its own frames. */
-function beginningOfStack(lines: readonly string[]): string[] {
+export function beginningOfStack(lines: readonly string[]): string[] {
   let frames = 0;
   const kept = lines.filter((line) => {
     frames = frame.test(line) ? frames + 1 : 0;

@@ -13,6 +13,7 @@ export * from './cited-faults.ts';
 export * from './collections.ts';
 export * from './consistency.ts';
 export * from './container.ts';
+export { explainCrash } from './crash-error.ts';
 export * from './crash-search.ts';
 export * from './deadline.ts';
 export * from './editions.ts';

@@ -273,7 +273,15 @@ const operations: FieldsOf<OperationsEvidence> = {
   conclusion: 'data',
 };
 
-const failedNode: FieldsOf<FailedNode> = { node: 'own', what: 'data', why: 'data', lastLines: 'data', logFile: 'word', expected: 'data' };
+const failedNode: FieldsOf<FailedNode> = {
+  node: 'own',
+  what: 'data',
+  why: 'data',
+  logged: 'data',
+  lastLines: 'data',
+  logFile: 'word',
+  expected: 'data',
+};
 const crash: FieldsOf<CrashEvidence & FailedNode> = { ...failedNode, type: 'own', event: 'own', dependents: 'own', isTolerated: 'own' };
 const stuck: FieldsOf<StuckEvidence> = { type: 'own', waitedFor: 'own', states: 'data' };
 const logs: FieldsOf<LogsEvidence> = {

@@ -36,6 +36,7 @@ export interface AttachedNodeContext {
   readonly clock: Clock;
   /** Aborted when the cluster closes. */
   readonly signal: AbortSignal;
+  readonly logPatterns?: readonly RegExp[] | undefined;
   readonly readyTimeoutMs: Ms;
   readonly outages: Outages;
   readonly observers: ReadonlySet<ClusterObserver>;
@@ -126,6 +127,7 @@ export class AttachedNode {
     if (this.state !== 'down')
       throw new FaultlineError('node-state', `To start node ${this.name} it must be down, but it is ${this.state}.`);
     this.boot += 1;
+    if (this.boot > 1) this.log.beginBoot();
     this.#context.setRunning(this.name, true);
     if (this.boot === 1) {
       this.state = 'up';
@@ -272,7 +274,8 @@ export class AttachedNode {
   #died(): void {
     this.state = 'down';
     this.#context.outages.end(this.name);
-    for (const observer of [...this.#context.observers]) observer.died?.({ ...this.#lastWords(), how: 'an unknown exit status' });
+    const death = { ...this.#lastWords(), explanation: this.log.explainCrash(this.#context.logPatterns), how: 'an unknown exit status' };
+    for (const observer of [...this.#context.observers]) observer.died?.(death);
   }
 
   #lastWords() {

@@ -184,6 +184,7 @@ export class AttachedParts {
     const { clock, signal, outages, observers } = this;
     const context = {
       attachment,
+      logPatterns: system.services[0].observation.logPatterns,
       readyTimeoutMs,
       clock,
       signal,

@@ -1,7 +1,7 @@
 /** The log of one attached node: what the command `logs` prints during the run, masked like the log of a local node. */
-import { closeSync, writeSync } from 'node:fs';
-import { type Clock, type Ms, toError } from '../../core/index.ts';
-import { LogLines, openLogPart, readLastLines } from '../local/index.ts';
+import { closeSync, fstatSync, writeSync } from 'node:fs';
+import { type Clock, type LogExplanation, type Ms, toError } from '../../core/index.ts';
+import { LogLines, openLogPart, readCrash, readLastLines } from '../local/index.ts';
 
 export class NodeLog {
   readonly file: string;
@@ -11,6 +11,7 @@ export class NodeLog {
   readonly #filter: (line: string) => string;
   #descriptor: number | undefined;
   #offset = 0;
+  #bootOffset = 0;
 
   constructor(file: string, clock: Clock, filter: (line: string) => string) {
     this.file = file;
@@ -23,6 +24,12 @@ export class NodeLog {
     const { fd, offset } = openLogPart(this.file, heading, this.#lines);
     this.#descriptor = fd;
     this.#offset = offset;
+    this.#bootOffset = offset;
+  }
+
+  /** The lines so far are those of earlier processes of the node. */
+  beginBoot(): void {
+    if (this.#descriptor !== undefined) this.#bootOffset = fstatSync(this.#descriptor).size;
   }
 
   add(line: string): void {
@@ -47,6 +54,10 @@ export class NodeLog {
 
   lastLines(): string[] {
     return this.#descriptor === undefined ? [] : readLastLines(this.file, this.#offset);
+  }
+
+  explainCrash(logPatterns: readonly RegExp[] | undefined): LogExplanation {
+    return this.#descriptor === undefined ? { lastLines: [] } : readCrash(this.file, this.#bootOffset, { logPatterns });
   }
 
   /** Returns the first error of a write. */

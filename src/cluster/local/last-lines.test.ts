@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { explainLog } from '../../core/index.ts';
-import { readLastLines } from './log-file.ts';
+import { readCrash, readLastLines } from './log-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-last-lines-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -31,4 +31,14 @@ it.each([
   const { why, lastLines } = explainLog(readLastLines(file, 0));
   expect(why).toContain(error);
   expect(lastLines.at(-1)).toContain(error);
+});
+
+it('finds the error of a crash far above the end, and only in the part of its boot', () => {
+  const file = join(folder, 'boots');
+  const stacks = Array.from({ length: 5000 }, (_, i) => `goroutine ${i} [select]:\nmain.wait()\n\t/srv/main.go:${i}\n`).join('\n');
+  const first = `panic: token s3cr3t is spent\n${stacks}`;
+  writeFileSync(file, first);
+  expect(readCrash(file, 0, { filter: (line) => line.replace('s3cr3t', '***') }).why).toBe('panic: token *** is spent');
+  writeFileSync(file, `${first}serving\n`);
+  expect(readCrash(file, first.length)).toEqual({ lastLines: ['serving'] });
 });

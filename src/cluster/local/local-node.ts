@@ -3,7 +3,6 @@ import {
   type Done,
   defined,
   describeExit,
-  explainLog,
   FaultlineError,
   type LaunchCommand,
   type Listening,
@@ -262,7 +261,7 @@ function awaitJob({ node, context, shownLogFile }: NodeRecord, process: NodeProg
   process.whenExited(({ how }) => {
     deadline.cancel();
     if (how === 'exit code 0') return done();
-    const failedNode = { node, what: late ?? describeExit(how), ...explainLog(process.lastLines()), logFile: shownLogFile };
+    const failedNode = { node, what: late ?? describeExit(how), ...process.explain(), logFile: shownLogFile };
     done(new FaultlineError('job-failed', [`The job ${node} ${failedNode.what}.`, ...failedNode.lastLines].join('\n  '), { failedNode }));
   });
 }
@@ -308,6 +307,7 @@ function spawn(self: NodeRecord, command: LaunchCommand): NodePrograms {
     command,
     guard,
     name: service.name,
+    logPatterns: service.observation.logPatterns,
     heading: `${node}, start ${self.boot + 1}`,
     isOnMachine: machines?.runs.bind(machines, node),
     // A job is over when its command exits, whatever it has left running.
@@ -342,7 +342,8 @@ function exited(self: NodeRecord, process: NodePrograms, exit: ProcessExit): voi
   if (!byItself || neverUp) return;
   const [, exitCode] = /^exit code (\d+)/.exec(exit.how) ?? [];
   const uncaught = exitCode === undefined ? undefined : process.uncaughtError(Number(exitCode));
-  const death = { node, boot: self.boot, how: exit.how, lastLines: process.lastLines(), logFile: shownLogFile, ...defined({ uncaught }) };
+  const log = { lastLines: process.lastLines(), explanation: process.explain(), logFile: shownLogFile };
+  const death = { node, boot: self.boot, how: exit.how, ...log, ...defined({ uncaught }) };
   if (isStarting && process.listens !== undefined) self.unreportedDeath = death;
   else context.died(death, isStarting);
 }

@@ -3,8 +3,10 @@ import { dirname, join } from 'node:path';
 import {
   type Clock,
   defined,
+  explainCrash,
   FaultlineError,
   findError,
+  type LogExplanation,
   type Ms,
   type NodeId,
   type Timer,
@@ -21,7 +23,8 @@ const LAST_LINE_COUNT_MAX = 32;
 /** A longer line is cut, so that one line cannot fill a report. */
 export const LAST_LINE_LENGTH_MAX = 500;
 const TAIL_BYTES_MAX = 64 * 1024;
-const LONG_LINE_NOTICE = `[a line of more than ${TAIL_BYTES_MAX} bytes: the log has it]`;
+/** The error of a crash is searched in this much of a log. The stacks of ten thousand goroutines fit into it. */
+const CRASH_BYTES_MAX = 8 * 1024 * 1024;
 
 /** One boot's part of a node's log. */
 interface LogPart {
@@ -55,18 +58,30 @@ export function readLastLines(file: string, offset: number, filter: (line: strin
   return withRootCause(kept, LAST_LINE_COUNT_MAX).map(cut);
 }
 
-/** The lines after `offset` in the last `TAIL_BYTES_MAX` of the log, unfiltered. */
-export function readTail(file: string, offset: number): string[] {
+interface CrashLog {
+  /** Masks secrets in a line. */
+  readonly filter?: ((line: string) => string) | undefined;
+  readonly logPatterns?: readonly RegExp[] | undefined;
+}
+
+/** The error of a program that has ended by itself, and whose part of the log begins at `offset`. */
+export function readCrash(file: string, offset: number, { filter = (line) => line, logPatterns }: CrashLog = {}): LogExplanation {
+  const lines = readTail(file, offset, CRASH_BYTES_MAX).map((line) => cut(filter(line)));
+  return explainCrash(lines, { logPatterns });
+}
+
+/** The lines after `offset` in the last `bytesMax` of the log, unfiltered. */
+export function readTail(file: string, offset: number, bytesMax: number = TAIL_BYTES_MAX): string[] {
   const fd = openSync(file, 'r');
   try {
     const { size } = fstatSync(fd);
-    const from = Math.max(offset, size - TAIL_BYTES_MAX);
+    const from = Math.max(offset, size - bytesMax);
     const bytes = Buffer.alloc(Math.max(0, size - from));
     const byteCount = readSync(fd, bytes, 0, bytes.length, from);
     const lines = bytes.toString('utf8', 0, byteCount).split('\n');
     if (lines.at(-1) === '') lines.pop();
     // The first line may be incomplete. It is left out, because only complete lines can be filtered.
-    if (from > offset) lines.splice(0, 1, ...(lines.length === 1 ? [LONG_LINE_NOTICE] : []));
+    if (from > offset) lines.splice(0, 1, ...(lines.length === 1 ? [`[a line of more than ${bytesMax} bytes: the log has it]`] : []));
     return lines;
   } finally {
     closeSync(fd);

@@ -7,7 +7,6 @@ import {
   type Clock,
   Deadline,
   describeExit,
-  explainLog,
   FaultlineError,
   type JsonObject,
   type Ms,
@@ -148,7 +147,7 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
     });
     const { how } = await exit;
     if (how === 'exit code 0') return readOutput(process);
-    const log = explainLog(process.lastLines());
+    const log = process.explain();
     const what = `could not run ${command.file}, which ${describeExit(how)}`;
     const failedNode = { node, what, ...log, logFile: process.shownLogFile };
     throw new FaultlineError('command-failed', [`${node} ${what}.`, ...log.lastLines].join('\n  '), { failedNode });

@@ -6,8 +6,10 @@ import {
   type Clock,
   Deadline,
   defined,
+  explainLog,
   FaultlineError,
   type JsonObject,
+  type LogExplanation,
   type Ms,
   messageOf,
   type NodeCommand,
@@ -19,7 +21,7 @@ import {
 } from '../../core/index.ts';
 import type { UncaughtError } from '../cluster.ts';
 import { readSourceFile } from './error-handlers.ts';
-import { openLogPart, readLastLines, readTail } from './log-file.ts';
+import { openLogPart, readCrash, readLastLines, readTail } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
 import { accessibleWorkingFolder, type NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
@@ -54,6 +56,8 @@ export interface NodeProcess {
   flushLog(): void;
   /** The last lines of its log, filtered. */
   lastLines(): string[];
+  /** What its log says about a failure. If it has ended by itself, the error may be anywhere in its output. */
+  explain(): LogExplanation;
   /** To be called when it has just exited with this code. */
   uncaughtError(exitCode: number): UncaughtError | undefined;
   /** Undefined while any of its processes lives. */
@@ -86,6 +90,8 @@ export interface SpawnOptions {
   readonly environment?: (command: NodeCommand) => Readonly<Record<string, string>>;
   /** Masks secrets in a line of the log. */
   readonly filter?: (line: string) => string;
+  /** The lines that the system declares to be fatal. */
+  readonly logPatterns?: readonly RegExp[] | undefined;
   /** Written to the log before the output of this process. */
   readonly heading: string;
   readonly sharedMemory?: SharedMemory | undefined;
@@ -153,6 +159,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
   let ending: NodeJS.Signals | undefined;
   const asked = new Set<number>();
   let exited: ProcessExit | undefined;
+  let hasEndedByItself = false;
   const listeners: ((exit: ProcessExit) => void)[] = [];
 
   const kill = (): void => {
@@ -177,6 +184,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
 
   child.once('exit', (code, signal) => {
     const exit = { signal: signal ?? undefined, how: signal ?? `exit code ${code}` };
+    hasEndedByItself = ending === undefined;
     logPipe?.drain();
     options.firstExited?.(exit);
     const rest = code === 0 && ending === undefined ? tree.pids() : [];
@@ -214,6 +222,11 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
     lastLines() {
       logPipe?.drain();
       return readLastLines(logFile, log.offset, filter);
+    },
+    explain() {
+      logPipe?.drain();
+      const hasCrashed = hasEndedByItself && exited !== undefined;
+      return hasCrashed ? readCrash(logFile, log.offset, options) : explainLog(readLastLines(logFile, log.offset, filter));
     },
     uncaughtError(exitCode) {
       logPipe?.drain();

@@ -42,6 +42,8 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
   const restarts = new Map<string, Timer>();
   const listeners: ((exit: ProcessExit) => void)[] = [];
   let first: ProcessExit | undefined;
+  /** The process whose end has ended the node. The log before its start may have the errors of processes that were started again. */
+  let endedFirst: NodeProcess | undefined;
   let exited: ProcessExit | undefined;
   let isEnding = false;
   let isPaused = false;
@@ -62,6 +64,7 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
     logOffset: own.logOffset,
     flushLog: own.flushLog,
     lastLines: own.lastLines,
+    explain: () => (endedFirst ?? own).explain(),
     uncaughtError: own.uncaughtError,
     pipes: own.pipes,
     trees,
@@ -99,6 +102,7 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
       running.delete(program);
       guard.ended(process.pid);
       if (!isEnding && (restarts.has(program) || supervise(program, exit))) return;
+      if (!isEnding) endedFirst ??= process;
       first ??= program === name ? exit : { ...exit, how: `${exit.how} of its ${program}` };
       // Without one of its programs a node no longer serves, so the rest is killed. After SIGTERM, the rest may take its time to end.
       if (!isEnding) for (const other of running.values()) other.kill();

@@ -8,7 +8,6 @@ import {
   defined,
   describeExit,
   errorCode,
-  explainLog,
   FaultlineError,
   type Json,
   jsonOrText,
@@ -196,7 +195,7 @@ function notReady({ node, host, process, ready, refusals, deadline }: ReadyWait,
   const when = exit === undefined ? withinBound(deadline.bound) : 'once it can serve';
   const instead =
     exit === undefined ? `${lastAnswer === undefined ? '' : `${lastAnswer}; `}it came with` : `it ended before that (${exit.how}) with`;
-  const log = explainLog(process.lastLines());
+  const log = process.explain();
   const output =
     log.lastLines.length === 0 ? 'no output at all' : `these last lines:\n${log.lastLines.map((line) => `  ${line}`).join('\n')}`;
   const refused = refusals();

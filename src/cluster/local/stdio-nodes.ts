@@ -4,7 +4,6 @@ import {
   addTo,
   type Deadline,
   describeExit,
-  explainLog,
   FaultlineError,
   type Ms,
   type NodeId,
@@ -143,7 +142,7 @@ class LogReader {
 }
 
 function notReady(node: NodeId, process: NodePrograms, what: string, streams: StdioStreams): FaultlineError {
-  const log = explainLog(process.lastLines());
+  const log = process.explain();
   const logFile = process.shownLogFile;
   // If the node ended, its log explains more than the step that it did not reach.
   const advice = process.exit() !== undefined && log.lastLines.length > 0 ? {} : { expected: streams.whyNotReady() };

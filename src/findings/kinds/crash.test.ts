@@ -14,3 +14,13 @@ it('quotes nothing from the indented end of a longer report', () => {
     'n1 was ended by SIGSEGV',
   );
 });
+
+it('quotes no bracket', () => {
+  expect(describeEnd('  seat: 4', '}')).toBe('n1 was ended by SIGSEGV');
+});
+
+it('does not call an earlier error the reason', () => {
+  expect(describeFailedNode({ node: 'n1', what: 'exited with code 3', logged: 'no seat', lastLines: ['no seat', 'bye'] })).toBe(
+    'n1 exited with code 3 after it logged "no seat"',
+  );
+});

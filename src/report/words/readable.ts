@@ -1,4 +1,4 @@
-import { brief, type FailedNode, type RunVerdict } from '../../core/index.ts';
+import { brief, type FailedNode, linesWithError, type RunVerdict } from '../../core/index.ts';
 import { describeFailedNode } from '../../findings/index.ts';
 
 /** The first sentences of the text that have at most this many characters; a part of the first one if it is longer. */
@@ -122,11 +122,13 @@ export function explainFailure({
  * named.
  */
 export function failedNodeLines({ failedNodes = [] }: { readonly failedNodes?: readonly FailedNode[] }, linesMax?: number): string[] {
-  return failedNodes.flatMap(({ node, what, lastLines, logFile }, i) => {
+  return failedNodes.flatMap((failed, i) => {
+    const { node, what, lastLines, logFile } = failed;
     if (lastLines.length === 0) return logFile === undefined ? [] : [`${node} ${what}, and wrote nothing to its log.`];
     const file = logFile === undefined || linesMax !== undefined ? '' : ` (full log: ${logFile})`;
     const same = failedNodes.slice(0, i).find((other) => other.lastLines.join() === lastLines.join());
     if (same !== undefined) return [`${node} ${what}. Its log ends like that of ${same.node}${file}.`];
-    return [`${node} ${what}. The log of ${node} ends${file}:`, ...lastLines.slice(0, linesMax).map((line) => `  ${line}`)];
+    const shown = linesWithError(failed, linesMax ?? lastLines.length);
+    return [`${node} ${what}. The log of ${node} ends${file}:`, ...shown.map((line) => `  ${line}`)];
   });
 }

@@ -60,11 +60,13 @@ export function checkCrashes(
       binary === undefined
         ? describeExit(how)
         : `${death.isStarting === true ? 'could not start' : 'ran'} on ${binary}, and ${describeExit(how)}`;
+    const log = death.explanation ?? explainLog(lastLines);
+    const couldNotRead = binary !== undefined && (death.isStarting === true || log.logged === undefined);
+    const complaint = couldNotRead && log.why === undefined ? lastLines.find(isComplaint) : undefined;
     const failed: FailedNode = {
       node,
       what,
-      ...defined({ why: binary && lastLines.find(isComplaint) }),
-      ...explainLog(lastLines),
+      ...(complaint === undefined ? log : { ...explainLog(lastLines), why: complaint }),
       ...(logFile === undefined ? {} : { logFile }),
     };
     const description = describeFailedNode(failed);
@@ -105,7 +107,7 @@ function blamed(node: NodeId, faults: readonly FaultReport[]): string {
 
 /** A program that cannot read its files says so first, and sidecars may write after it. */
 function isComplaint(line: string): boolean {
-  return /\b(?:error|fatal|can't|cannot|unsupported|incompatible)\b/i.test(line) && !/\bwarn/i.test(line);
+  return /\b(?:error|fatal|can't|cannot|unsupported|incompatible)\b/i.test(line) && !/^\s|\bwarn/i.test(line);
 }
 
 function findDeathEvent({ node, boot }: NodeDeath, history: History): HistoryEvent | undefined {

@@ -144,7 +144,8 @@ class FaultTrial {
     cluster.observe({
       died: (death) => {
         if (this.#nemesis?.acceptsExit(death) === true) return;
-        const { node, diskFailed, isStarting, how, lastLines } = death;
+        const { node, diskFailed, isStarting, how, explanation } = death;
+        const { lastLines } = explanation ?? death;
         if (isStarting === true) this.#failedStart = withLastLines(`${node} ${describeExit(how)} while it started again`, lastLines);
         this.#nemesis?.died(node, diskFailed);
       },

@@ -246,9 +246,9 @@ class Recovery {
     await promised((done) => startNodes(starter, plan.system, optionsOf, done)).catch((error: unknown) => {
       const failed = error instanceof FaultlineError ? error.failedNode : undefined;
       if (failed === undefined) throw error;
-      const { node, what, lastLines, why } = failed;
+      const { node, what, lastLines, why, logged } = failed;
       const [rule, title] = what.startsWith('was not ready') ? [NO_SERVICE_RULE, 'hung'] : ['no-restart', 'failed'];
-      throw new Failure(rule, `the ${which} start ${title}`, { type: 'crash', node, what, lastLines, ...defined({ why }) });
+      throw new Failure(rule, `the ${which} start ${title}`, { type: 'crash', node, what, lastLines, ...defined({ why, logged }) });
     });
     await this.#orWithoutIsolated(() => this.#converge(which));
   }

@@ -358,7 +358,7 @@ export function watchSnapshotLines(cluster: Cluster, system: ResolvedSystem, log
 }
 
 /** A worker counts as ready at once. If it exits before the load, it has failed to start, like a server that never listens. */
-function failedStart({ node, how, lastLines, logFile }: NodeDeath): FaultlineError {
-  const failedNode = { node, what: describeExit(how), ...explainLog(lastLines), ...defined({ logFile }) };
+function failedStart({ node, how, lastLines, explanation = explainLog(lastLines), logFile }: NodeDeath): FaultlineError {
+  const failedNode = { node, what: describeExit(how), ...explanation, ...defined({ logFile }) };
   return new FaultlineError('node-failed-to-start', `The worker ${node} ${failedNode.what} before the load began.`, { failedNode });
 }

@@ -44,7 +44,7 @@ describe('a service whose dependency stays away', () => {
       {},
       away(3000),
       1,
-      /exited with code 1; its log ends with "'away'"/,
+      /exited with code 1: 'away'/,
     ],
     ['may die of it with `restart`', throws, { restart: 'on-failure' }, away(3000), 0, excused],
     ['may die of it in its start', { atStart: 'throw' }, {}, startedMeanwhile, 0, excused],

@@ -2,11 +2,13 @@ import {
   defined,
   describeExit,
   errorCode,
+  explainCrash,
   explainLog,
   FaultlineError,
   type Json,
   type LaunchCommand,
   type Listening,
+  type LogExplanation,
   type NodeId,
   type NodeLaunch,
   type Probe,
@@ -41,6 +43,8 @@ const ASK_AGAIN_US = 20_000;
 /** A node that has not ended this long after its stop signal is killed. */
 const STOP_MAX_US = 5_000_000;
 const LAST_LINES_MAX = 32;
+/** The error of a crash is searched in at least this many of the last lines of a boot. */
+const BOOT_LINES_KEPT = 1000;
 const LINE_CHARS_MAX = 64 * 1024;
 
 export interface ProgramNodeOptions {
@@ -81,7 +85,7 @@ export class ProgramNode {
   #lackedWhenReady: Lacks | undefined;
   #started: Started | undefined;
   #stopped: (() => void) | undefined;
-  #lastLines: string[] = [];
+  #bootLines: string[] = [];
   /** The last process that has begun to print the report of an uncaught error. */
   #reporting: SimulatedProcess | undefined;
   #lastAnswer = '';
@@ -144,7 +148,7 @@ export class ProgramNode {
     const { listens } = launched;
     Object.assign(this, { state: 'starting', process, ports: listens && { status: listens.client, ...listens } });
     this.#started = done;
-    this.#lastLines = [];
+    this.#bootLines = [];
     this.#lastAnswer = 'it has not printed its ready line';
     this.#lastFailure = undefined;
     loop.at(Math.max(loop.nowUs, this.#freeUs) + START_US[0] + Math.round(START_US[1] * process.draws('start')()), () => {
@@ -211,9 +215,9 @@ export class ProgramNode {
   #printed(process: SimulatedProcess, line: string): void {
     this.#options.log((process.world.loop.nowUs + process.aheadUs) / 1000, line);
     // What was logged before an uncaught error did not end the process.
-    if (process.hasThrown && this.#reporting !== process) this.#lastLines = [];
+    if (process.hasThrown && this.#reporting !== process) this.#bootLines = [];
     if (process.hasThrown) this.#reporting = process;
-    if (this.#lastLines.push(line) > LAST_LINES_MAX) this.#lastLines.shift();
+    if (this.#bootLines.push(line) > 2 * BOOT_LINES_KEPT) this.#bootLines.splice(0, BOOT_LINES_KEPT);
     const streams = this.#streams;
     if (streams !== undefined) return outsideSteps(() => streams.logged(line));
     if (this.ports !== undefined) return;
@@ -260,7 +264,7 @@ export class ProgramNode {
       else if (this.#lastFailure?.isException === true) return started(probeNeverWorked(node, this.#lastFailure));
       const what = `was not ready within ${allowedMs} ms of virtual time`;
       const why = this.#streams?.whyNotReady() ?? `The last attempt to ask it: ${this.#lastAnswer}`;
-      started(this.#startError(this.#wasReady ? notBack : 'node-not-ready', what, why));
+      started(this.#startError(this.#wasReady ? notBack : 'node-not-ready', what, explainLog(this.#lastLines), why));
     });
   }
 
@@ -275,6 +279,7 @@ export class ProgramNode {
     if (!wasAsked && this.#hasLackedSomething()) return;
     const { hasFailed, damage } = disk;
     const hasThrown = this.process?.hasThrown === true;
+    const isThrown = hasThrown && this.#reporting === this.process;
     this.kill();
     if (wasAsked) return;
     if (started !== undefined && damage !== undefined) this.lost = `${node} found its disk damaged: ${damage}`;
@@ -283,12 +288,15 @@ export class ProgramNode {
     const { restart = 'no' } = this.#options.service.nodes;
     const wouldRestart = restart === 'always' || (restart === 'on-failure' && how !== 'exit code 0');
     const message = `${node} ${describeExit(how)}, and \`restart\` cannot be simulated. Use \`faultline run\`, or remove \`restart\`.`;
+    const { logPatterns } = this.#options.service.observation;
+    const explanation = explainCrash(this.#bootLines, { logPatterns, isThrown });
     if (hasDied)
       died({
         node,
         boot: this.#boot,
         how,
         lastLines: this.#lastLines,
+        explanation,
         ...(hasThrown && { uncaught: 'certain' }),
         ...(started && { isStarting: true }),
         ...(wouldRestart && { restartRefusal: new FaultlineError('cannot-simulate', message) }),
@@ -296,7 +304,7 @@ export class ProgramNode {
       });
     started?.(
       this.lost === undefined
-        ? this.#startError('node-failed-to-start', `${describeExit(how)} while it started`)
+        ? this.#startError('node-failed-to-start', `${describeExit(how)} while it started`, explanation)
         : nodeLost(node, this.lost),
     );
   }
@@ -309,9 +317,12 @@ export class ProgramNode {
     return lack !== undefined;
   }
 
-  #startError(code: string, what: string, expected?: string): FaultlineError {
+  get #lastLines(): string[] {
+    return this.#bootLines.slice(-LAST_LINES_MAX);
+  }
+
+  #startError(code: string, what: string, log: LogExplanation, expected?: string): FaultlineError {
     const { node } = this.#options;
-    const log = explainLog(this.#lastLines);
     const message = [`Node ${node} ${what}.`, ...(expected === undefined ? [] : [expected]), ...log.lastLines].join('\n');
     return new FaultlineError(code, message, { failedNode: { node, what, ...log, ...defined({ expected }) } });
   }
