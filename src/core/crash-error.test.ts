@@ -8,7 +8,11 @@ const requests = repeat(200, (i) => `GET /seats/${i} 200`);
 
 describe("a runtime's report at the end of the log", () => {
   it.each([
-    ['a long message and many properties', 'throw Object.assign(new RangeError("seat\\n1\\n2\\n3\\n4"), Array(99).fill({}))', 'RangeError: seat'],
+    [
+      'a long message and many properties',
+      'throw Object.assign(new RangeError("seat\\n1\\n2\\n3\\n4"), Array(99).fill({}))',
+      'RangeError: seat',
+    ],
     ['a name of its own', 'throw new (class extends Error { get name() { return "Overbooked" } })("row 4")', 'Overbooked: row 4'],
     ['no error', 'throw { seat: 4, text: "x".repeat(80) }', `{ seat: 4, text: '${'x'.repeat(80)}' }`],
     ['a text', 'console.error(new Error("handled")); throw "sold out"', 'sold out'],
@@ -30,13 +34,25 @@ describe('an error that other output follows', () => {
   const flags = repeat(40, (i) => `--flag${i}  fail if the value is invalid`);
 
   it.each([
-    ['a panic of Rust', ["thread 'raft' panicked at src/log.rs:9:5:", 'gap at 7', ...requests], "thread 'raft' panicked at src/log.rs:9:5: gap at 7"],
+    [
+      'a panic of Rust',
+      ["thread 'raft' panicked at src/log.rs:9:5:", 'gap at 7', ...requests],
+      "thread 'raft' panicked at src/log.rs:9:5: gap at 7",
+    ],
     ['a panic of a child in Go', ['panic: no seat', 'goroutine 1 [running]:', '\t/a.go:1', ...requests], 'panic: no seat'],
     ['an exception of Java', ['Exception in thread "main" Full', '\tat A.b(A.java:1)', ...requests], 'Exception in thread "main" Full'],
     ['a traceback', ['Traceback (most recent call last):', '  File "a.py", line 1', 'KeyError: 4', ...requests], 'KeyError: 4'],
     ['an assertion of C', ["db: db.c:9: put: Assertion `n > 0' failed.", ...bugReport], "db: db.c:9: put: Assertion `n > 0' failed."],
-    ['a fatal line', ['WARNING a fatal setting', 'cannot resolve a name', 'seats crashed by signal 11', ...bugReport], 'seats crashed by signal 11'],
-    ['the first error', ['error: ECONNREFUSED', 'info: 0 failed', 'cannot map the index', 'bad state', ...requests], 'cannot map the index'],
+    [
+      'a fatal line',
+      ['WARNING a fatal setting', 'cannot resolve a name', 'seats crashed by signal 11', ...bugReport],
+      'seats crashed by signal 11',
+    ],
+    [
+      'the first error',
+      ['error: ECONNREFUSED', 'info: 0 failed', 'cannot map the index', 'bad state', ...requests],
+      'cannot map the index',
+    ],
     ['a complaint before the usage', ['starting', 'no flag -x', 'Usage of seats:', ...flags], 'no flag -x'],
     ['a complaint after the usage', ['usage: seats', 'seats: error: no -x', ...flags], 'seats: error: no -x'],
   ])('is quoted, but not as the reason: %s', (_, log, logged) => {

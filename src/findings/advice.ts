@@ -15,6 +15,8 @@ export function adviceFor(finding: Pick<Finding, 'rule' | 'evidence' | 'about' |
   if (wrongAnswerOf(finding)?.otherKey !== undefined) return crossedKeys;
   // The name of an anomaly of transactions ends with Adya's: `write skew (G2-item)`.
   const anomaly = nameOfAnomaly(finding)?.replace(/ \(.*\)$/, '') ?? '';
+  // A transaction may have been rolled back as reported, and only its isolation failed.
+  if (anomaly === 'aborted read' && transactionsOf(finding) !== undefined) return undefined;
   const isolation = ofIsolation.get(anomaly);
   if (isolation === undefined) return byAnomaly.get(anomaly);
   const { level } = transactionsOf(finding) ?? {};
@@ -87,6 +89,11 @@ const lostWrite: Advice = {
   fix: 'Acknowledge a write only when a majority has synced it, and let only an up-to-date node take over.',
 };
 
+const failedButCommitted: Advice = {
+  cause: 'A timeout or a broken connection was reported as a failure, although the write may have been committed.',
+  fix: 'Report such an outcome as unknown, over HTTP with a status 5xx.',
+};
+
 const byAnomaly: ReadonlyMap<string, Advice> = new Map(
   Object.entries({
     'duplicate write': duplicate,
@@ -101,10 +108,8 @@ const byAnomaly: ReadonlyMap<string, Advice> = new Map(
       cause: 'A node that did not have the write answered: it was behind, or the write was acknowledged too early.',
       fix: 'Acknowledge a write only when a majority has synced it, and confirm each read with a majority.',
     },
-    'aborted write': {
-      cause: 'A timeout or a broken connection was reported as a failure, although the write may have been committed.',
-      fix: 'Report such an outcome as unknown, over HTTP with a status 5xx.',
-    },
+    'aborted write': failedButCommitted,
+    'aborted read': failedButCommitted,
   }),
 );
 

@@ -253,6 +253,13 @@ describe('advice', () => {
     expect(under('follower', 3)).toMatch(/^A node answered from its own copy/);
   });
 
+  it('is the same for each name of a failed write that took effect', () => {
+    for (const anomaly of ['aborted read', 'aborted write'])
+      expect(adviceFor({ rule: 'any', about: { anomaly } })?.cause).toContain('was reported as a failure');
+    const evidence = { type: 'transactions', kind: 'G1a', commonName: 'aborted read', conclusion: '', transactions: [], edges: [] };
+    expect(adviceFor({ rule: 'G1a', evidence })).toBeUndefined();
+  });
+
   it('does not recommend the level of isolation that was checked', () => {
     const evidence = { type: 'transactions', kind: 'G2-item', commonName: 'write skew', level: 'serializable' };
     const finding = { rule: 'G2-item', evidence: { ...evidence, conclusion: '', transactions: [], edges: [] } };

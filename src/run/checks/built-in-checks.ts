@@ -49,7 +49,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     about: {
       property: "No process of a node ends unless the harness ended it, and no line of a log matches one of the system's `logPatterns`.",
       broken:
-        "A crash. The finding has the exit code or signal, the error from the log of that start with the lines around it, and the last faults that changed its files.",
+        'A crash. The finding has the exit code or signal, the error from the log of that start with the lines around it, and the last faults that changed its files.',
       cannotSee:
         'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Nor is an exit that `restart` or [the rules for applications](../guides/applications.md#rules-for-every-application) allow. Panics and stack traces that no pattern matches are no violation, and [`logPatterns`](module.md#roles-traces-and-logs) excuses some lines that match. A process that hangs is left to `liveness`.',
       from: "Jepsen's log-file-pattern checkers, which look for panics in the logs.",
