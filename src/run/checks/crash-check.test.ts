@@ -55,3 +55,21 @@ it('says nothing about a disk that no fault has affected', () => {
   const { findings } = checkCrashes([death(1)], [fault('f1', 'kill', 100)], [died(1, 3000)]);
   expect(findings.map(({ message }) => message)).toEqual(['Nothing in this run had stopped n1.']);
 });
+
+it('suspects only the faults of the module that have met the process that ended', () => {
+  const own = (kind: string, beganAtMs: number, endedAtMs: number) => fault(kind, kind as FaultReport['kind'], beganAtMs, { endedAtMs });
+  const kill = fault('f2', 'kill', 1000, { endedAtMs: 2900 });
+  const messageWith = (...faults: FaultReport[]) =>
+    checkCrashes([{ ...death(2), isStarting: true }], [kill, ...faults], [died(2, 3000)]).findings[0]?.message;
+  expect(messageWith(own('backup', 100, 200), own('vacuum', 4000, 4100))).toBe(
+    'Nothing in this run had stopped n1, which had been started 2 times. It ended while it started again after f2 (kill).',
+  );
+  expect(messageWith(own('backup', 100, 2950))).toContain('but perhaps backup');
+});
+
+it('quotes the error from the whole output of the boot', () => {
+  const explanation = { logged: 'cannot map the index', lastLines: ['cannot map the index', '[90 more lines]', 'bye'] };
+  const { reason, findings } = checkCrashes([{ ...death(1), lastLines: ['bye'], explanation }], [], []);
+  expect(reason).toBe('n1 exited with code 1 after it logged "cannot map the index".');
+  expect(findings[0]?.evidence).toMatchObject(explanation);
+});

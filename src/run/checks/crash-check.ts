@@ -22,6 +22,7 @@ import {
   type NodeId,
   type Plan,
   parseLink,
+  restartsNodes,
 } from '../../core/index.ts';
 import { describeFailedNode } from '../../findings/index.ts';
 import { describeRemovedFrom, formatSeconds } from '../../report/index.ts';
@@ -72,13 +73,16 @@ export function checkCrashes(
     const description = describeFailedNode(failed);
     const onDisk = described.has(description) ? [] : whatAffectedDisk(node, faults, (died?.time ?? 0) / 1e6);
     described.add(description);
-    const stopped = `${blamed(node, faults)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
+    const diedAtMs = died === undefined ? undefined : died.time / 1e6;
+    const stopped = `${blamed(node, faults, diedAtMs)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
+    const stop = death.isStarting === true ? lastStopOf(node, faults, diedAtMs) : undefined;
+    const ofStart = stop === undefined ? [] : [`It ended while it started again after ${stop.id} (${stop.kind}).`];
     const onLinks = plan === undefined ? [] : whatAffectedLinks(plan, node, faults, (died?.time ?? 0) / 1e6);
     const ofOutage = `It died of an uncaught error ${afterOutage}. An outage excuses only a deliberate exit, unless the service has \`restart: on-failure\`.`;
     return {
       rule: 'node-died',
       about: { title: 'a node crashed', ...(afterOutage !== undefined && { advice: uncaughtAdvice }) },
-      message: [stopped, ...(afterOutage === undefined ? [] : [ofOutage]), ...onDisk, ...onLinks].join(' '),
+      message: [stopped, ...ofStart, ...(afterOutage === undefined ? [] : [ofOutage]), ...onDisk, ...onLinks].join(' '),
       evidence: { type: 'crash', ...failed, ...defined({ event: died?.index, dependents, isTolerated }) } satisfies CrashEvidence,
     };
   });
@@ -96,13 +100,26 @@ export function withUnclearExit(result: CheckerResult, exit: string | undefined)
   return result.verdict === 'invalid' ? { ...result, undecided: reason } : { verdict: 'unknown', reason, findings: [] };
 }
 
-/** A fault that a user's module defines may do anything to a node, so the finding names it. */
-function blamed(node: NodeId, faults: readonly FaultReport[]): string {
+/** A fault that a user's module defines may do anything to a node, so the finding names it, if it has met the process that ended. */
+function blamed(node: NodeId, faults: readonly FaultReport[], diedAtMs: Ms | undefined): string {
+  const earlierProcessUntilMs = lastStopOf(node, faults, diedAtMs)?.beganAtMs ?? Number.NEGATIVE_INFINITY;
+  const hasMet = ({ target, beganAtMs = Number.POSITIVE_INFINITY, endedAtMs = Number.POSITIVE_INFINITY }: FaultReport): boolean =>
+    target.includes(node) && beganAtMs <= (diedAtMs ?? Number.MAX_VALUE) && endedAtMs > earlierProcessUntilMs;
   const isOurs = (kind: string): boolean => isReservedKind(kind) || faultKindOf(kind)?.acts?.on === 'load';
-  const own = new Set(faults.flatMap(({ kind, target }) => (isOurs(kind) || !target.includes(node) ? [] : [kind])));
+  const own = new Set(faults.flatMap((fault) => (isOurs(fault.kind) || !hasMet(fault) ? [] : [fault.kind])));
   return own.size === 0
     ? 'Nothing in this run'
     : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's module,`;
+}
+
+/** The last fault that had ended a process of the node before this time. */
+function lastStopOf(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms | undefined): FaultReport | undefined {
+  if (beforeMs === undefined) return undefined;
+  const stops = faults.filter(
+    ({ kind, target, state, beganAtMs = beforeMs }) =>
+      restartsNodes(kind) && state === 'in-force' && target.includes(node) && beganAtMs < beforeMs,
+  );
+  return stops.sort((a, b) => (a.beganAtMs ?? 0) - (b.beganAtMs ?? 0)).at(-1);
 }
 
 /** A program that cannot read its files says so first, and sidecars may write after it. */
