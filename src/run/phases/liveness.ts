@@ -531,7 +531,10 @@ function describeDifference(system: ResolvedSystem, plan: Plan, bodies: StatusRe
   );
   if (silent.length > 0) return `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
   const differences = divergedServices(system, answersIn(bodies)).map(([{ name, probes }, own]) => {
-    const what = probes.describeApart?.(own) ?? describeValues(own) ?? 'their statuses are equal, but `converged` does not accept them';
+    const what =
+      probes.describeApart?.(own) ??
+      describeValues(own, probes.converged) ??
+      'their statuses are equal, but `converged` does not accept them';
     return system.services.length === 1 ? what : `in ${name}, ${what}`;
   });
   return differences.join('; ') || 'they held the same data only after the time was over';

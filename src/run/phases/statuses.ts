@@ -7,6 +7,7 @@ import {
   isJsonObject,
   type Json,
   type NodeId,
+  orUndefined,
   probeThrew,
   type ResolvedService,
   type ResolvedSystem,
@@ -164,9 +165,9 @@ export function describeStatuses(bodies: StatusResponses): string[] {
 
 /**
  * `index is 7 on n1 and n2, 5 on n3`; undefined if the bodies are equal. Fields in which fewer nodes differ come first, since those that
- * differ on all nodes are often only names and counters.
+ * differ on all nodes are often only names and counters. With `converged`, fields that it does not read are left out, if others differ.
  */
-export function describeValues(bodies: ReadonlyMap<NodeId, Json>): string | undefined {
+export function describeValues(bodies: ReadonlyMap<NodeId, Json>, converged?: (statuses: Statuses) => boolean): string | undefined {
   const byField = new Map<string, Map<NodeId, Json>>();
   for (const [node, body] of bodies)
     for (const [field, value] of leavesOf(body, '')) byField.set(field, (byField.get(field) ?? new Map()).set(node, value));
@@ -174,10 +175,29 @@ export function describeValues(bodies: ReadonlyMap<NodeId, Json>): string | unde
     .map(([field, values]) => ({ field, groups: describeValueGroups([...bodies.keys()], values), rank: rankDisagreement(values) }))
     .filter(({ groups }) => groups.length > 1)
     .sort((a, b) => a.rank - b.rank);
-  const shown = differing
+  const read = converged === undefined ? new Set() : fieldsReadBy(converged, bodies);
+  const compared = differing.filter(({ field }) => read.has(field));
+  const shown = (compared.length > 0 ? compared : differing)
     .slice(0, FIELDS_MAX)
     .map(({ field, groups }) => `${brief(field, VALUE_CHARS_MAX) || 'the status'} is ${groups.join(', ')}`);
   return shown.length === 0 ? undefined : shown.join('; ');
+}
+
+/** The paths of the fields that `converged` reads in these statuses. It sees the same values as before, through getters. */
+function fieldsReadBy(converged: (statuses: Statuses) => boolean, bodies: ReadonlyMap<NodeId, Json>): ReadonlySet<string> {
+  const read = new Set<string>();
+  const watch = (value: Json, path: string): Json => {
+    read.add(path);
+    if (!isJsonObject(value)) return value;
+    const getters = Object.entries(value).map(([name, item = null]) => [
+      name,
+      { enumerable: true, get: () => watch(item, path === '' ? name : `${path}.${name}`) },
+    ]);
+    return Object.defineProperties({}, Object.fromEntries(getters));
+  };
+  // A function that changes its argument fails on getters. The fields that it has read until then still count.
+  orUndefined(() => converged(new Map([...bodies].map(([node, body]) => [node, watch(body, '')]))));
+  return read;
 }
 
 /** A node without data lacks many fields. Those must not displace a field in which the others disagree. */
