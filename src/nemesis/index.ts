@@ -21,7 +21,7 @@ export type { MissingVoter } from './membership.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
 export { chooseFaults } from './profiles/index.ts';
 export { judgeScenarios, type ScenarioVerdict } from './results.ts';
-export { type RunView, type ServiceLink, serviceLabel } from './run-view.ts';
+export { type EarlyEnd, type RunView, type ServiceLink, serviceLabel } from './run-view.ts';
 export { ScenarioRunner } from './runner.ts';
 export type { ScenarioChecks } from './scenario-call.ts';
 export { spareNodes } from './scenario-view.ts';

@@ -49,8 +49,16 @@ export interface RunView {
   isStuck(): boolean;
   /** Whether that was in the middle of a scenario, which had waited for a majority. Default: no. */
   hasFailedWait?(): boolean;
+  /** Why the load has ended before its time limit, so that more time would not have helped. Undefined if it has not. */
+  whyCutShort?(): EarlyEnd | undefined;
   /** `unavailable`: so many disks were lost that no majority could serve. Undefined before the majority phase has ended. */
   majorityOutcome(): 'served' | 'failed' | 'unavailable' | undefined;
+}
+
+export interface EarlyEnd {
+  /** A clause: `every node had crashed`. */
+  readonly lack: string;
+  readonly advice: string;
 }
 
 export interface ServiceLink extends LinkTraffic {

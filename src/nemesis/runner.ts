@@ -73,6 +73,8 @@ export class ScenarioRunner {
   readonly #faultsMax: number;
   readonly #replicas = new Map<string, Replicas>();
   #frozenLinks: readonly ServiceLink[] | undefined;
+  /** Whether the failover scenarios have ended early, because the cluster took no writes. */
+  hasStoppedServing = false;
   #hasMissedStart = false;
 
   /** `checksOf`: for the module's scenario of this name. */
@@ -83,7 +85,12 @@ export class ScenarioRunner {
     this.endMs = run.plan.phases.safetyMs;
     this.#faultsMax = agenda.checksRecovery ? SCENARIO_FAULTS_MAX : drawnFaultsMax;
 
-    const common = { run: this.run, knownReplicas: (name: string) => this.#replicas.get(name), hasMissedStart: () => this.#hasMissedStart };
+    const common = {
+      run: this.run,
+      knownReplicas: (name: string) => this.#replicas.get(name),
+      hasMissedStart: () => this.#hasMissedStart,
+      hasStoppedServing: () => this.hasStoppedServing,
+    };
     const ours = ourScenariosOf(agenda, run.system).map(
       (registration) => new ScenarioCase({ ...common, scenario: registration.scenario, registration, view: this.view, checks: ownChecks }),
     );

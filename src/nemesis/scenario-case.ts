@@ -18,7 +18,7 @@ import {
   testOfScenarios,
   turnsIn,
 } from '../core/index.ts';
-import { adviceForTotalOutage, type Registration, silentConnections } from '../scenarios/index.ts';
+import { adviceForTotalOutage, causesFailovers, type Registration, silentConnections } from '../scenarios/index.ts';
 import type { Replicas } from './replicas.ts';
 import type { RunView } from './run-view.ts';
 import type { CallResult, ScenarioChecks } from './scenario-call.ts';
@@ -70,6 +70,8 @@ interface CaseOptions {
   knownReplicas(name: string): Replicas | undefined;
   /** Whether the run has waited in vain for its load to get going. */
   hasMissedStart(): boolean;
+  /** Whether the failover scenarios have ended early, because the cluster took no writes. */
+  hasStoppedServing(): boolean;
 }
 
 export class ScenarioCase {
@@ -320,7 +322,7 @@ export class ScenarioCase {
   }
 
   #whyNoTurn(declared: ScenarioGoal | undefined): Obstacle {
-    const { run, hasMissedStart } = this.#options;
+    const { run, hasMissedStart, hasStoppedServing } = this.#options;
     if (hasMissedStart()) {
       return { lack: 'the system did not begin to serve', advice: "Read the nodes' logs, and raise `readyTimeout` if they start slowly" };
     }
@@ -328,6 +330,11 @@ export class ScenarioCase {
     const stopsAtViolation = this.view.isAlone || this.registration?.group !== 'failover';
     if (run.isStuck() || (run.hasViolation() && stopsAtViolation)) {
       return { lack: 'the system had already failed a check', advice: 'Fix that failure first' };
+    }
+    const earlyEnd = run.whyCutShort?.();
+    if (earlyEnd !== undefined) return earlyEnd;
+    if (hasStoppedServing() && causesFailovers(this.registration)) {
+      return { lack: 'the cluster took no writes before its turn', advice: 'See in the report why the cluster took no writes' };
     }
     return { lack: 'the faults ended before its turn', advice: declared?.advice ?? 'Raise the time limit' };
   }

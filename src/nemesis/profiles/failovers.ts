@@ -83,7 +83,9 @@ function* vary(cluster: Replicas, { view }: ScenarioRunner): Script {
   if (variation === 'fault') yield* cluster.startBriefly(cluster.oneOf(view.chosenFaults).name);
 }
 
-function noteEnd({ remarks, view }: ScenarioRunner): void {
+function noteEnd(runner: ScenarioRunner): void {
+  const { remarks, view } = runner;
+  runner.hasStoppedServing = true;
   remarks.add(
     `the failover scenarios ended at ${formatSeconds(view.activity.loadFromMs + view.nowMs())}, because the cluster took no writes`,
   );

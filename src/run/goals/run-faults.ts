@@ -23,6 +23,7 @@ import {
 } from '../../core/index.ts';
 import {
   chooseFaults,
+  type EarlyEnd,
   Executor,
   type ExecutorOptions,
   type FaultSupport,
@@ -72,6 +73,7 @@ export class RunFaults {
   readonly #adviceOnPowerCuts: string | undefined;
   #services: readonly ServicePlan[];
   #loadEndedAtMs: Ms | undefined;
+  #earlyEnd: EarlyEnd | undefined;
   /** Set when the scenarios are over. */
   #waitsFor: string | undefined;
   /** Set when the run has ended. */
@@ -122,7 +124,9 @@ export class RunFaults {
     this.#executor.run(this.#wholeLoad(), done);
   }
 
-  stop(): void {
+  /** `earlyEnd`: why the load ends before its time limit, if it does. */
+  stop(earlyEnd?: EarlyEnd): void {
+    if (this.#loadEndedAtMs === undefined) this.#earlyEnd = earlyEnd;
     this.#loadEndedAtMs ??= this.#options.clock.now();
     this.#executor.stop();
   }
@@ -153,10 +157,18 @@ export class RunFaults {
     const cutShort = this.isStuck && plan.workload.invariants !== undefined ? openGoals(goals) : [];
     const advice = 'Follow the advice of the other checks first: the faults ended early because of them';
     return {
-      results,
+      results: results.map((result) => this.#withoutMoreTime(result)),
       remarks: this.#whyStuck() ?? remarks,
-      goals: goals.map((goal) => (cutShort.includes(goal) ? { ...goal, advice } : goal)),
+      goals: goals.map((goal) => (cutShort.includes(goal) ? { ...goal, advice } : this.#withoutMoreTime(goal))),
     };
+  }
+
+  /** Scenarios and goals word their advice for a load that has had all its time. A higher limit does not lengthen one that ended early. */
+  #withoutMoreTime<Advised extends { readonly advice?: string }>(advised: Advised): Advised {
+    const earlyEnd = this.#earlyEnd;
+    return earlyEnd !== undefined && advised.advice?.includes('the time limit') === true
+      ? { ...advised, advice: earlyEnd.advice }
+      : advised;
   }
 
   #whyStuck(): string[] | undefined {
@@ -186,6 +198,7 @@ export class RunFaults {
       ...defined({ whyImpossible: this.#explainerOfWorld(support) }),
       clients: this.#options.clients,
       isStuck: () => this.isStuck,
+      whyCutShort: () => this.#earlyEnd,
       hasFailedWait: () => this.#executor.hasFailedWait,
       elapsedMs: () => nowMs() - activity.loadFromMs,
       services: () => this.#services,

@@ -33,6 +33,13 @@ describe('when every node has crashed', () => {
     expect(run.verdict.results['liveness']?.verdict).toBe('valid');
   });
 
+  it('no scenario or goal advises a longer time limit', () => {
+    const entry = parseSuite('name: scenarios\nsystem: raft\nnodes: 3\nedition: 2\nworkload: kv\n', 'suite.yaml');
+    const { scenarios = [], goals = [] } = runWithHosts(planOf(entry), { host: allOnce }).verdict;
+    expect(scenarios).toContainEqual(expect.objectContaining({ state: 'no-time', advice: 'Fix the crash first' }));
+    expect([...scenarios, ...goals].filter(({ advice }) => advice?.includes('time limit'))).toEqual([]);
+  });
+
   it('edition 1 goes on', () => {
     expect(hasWholeLoad(runWithHosts({ ...plan, edition: 1 }, { host: allOnce }))).toBe(true);
   });

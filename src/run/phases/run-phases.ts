@@ -35,7 +35,7 @@ import {
   withJob,
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
-import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
+import { createNemesis, type DecisionLog, type EarlyEnd, type Nemesis } from '../../nemesis/index.ts';
 import { reachOfCrash } from '../checks/crash-reach.ts';
 import type { ClientProgram } from '../client-program/client-program.ts';
 import { UnsentRequests } from '../client-program/unsent-requests.ts';
@@ -343,7 +343,7 @@ class Phases implements RunPhases {
     if (!this.#watch.fatalCrashes.haveEndedAll(this.#options.plan.system.nodes)) return;
     if (this.#phase === 'safety' && this.#loadEnd === undefined) {
       this.#checks.remarks.add('the load ended early: every node had crashed');
-      this.#endLoadPhase();
+      this.#endLoadPhase({ lack: 'every node had crashed before its turn', advice: 'Fix the crash first' });
     } else if (this.#phase === 'convergence' || this.#phase === 'final-reads') {
       this.#checks.remarks.add('the final checks ended early: every node had crashed');
       this.#finish();
@@ -391,7 +391,7 @@ class Phases implements RunPhases {
   interrupt(why: string): void {
     if (this.#over || this.#interrupted !== undefined) return;
     this.#interrupted = why;
-    if (this.#loadEndsAt !== undefined) this.#endLoadPhase();
+    if (this.#loadEndsAt !== undefined) this.#endLoadPhase({ lack: 'the run was interrupted', advice: 'Let the run finish' });
     else if (this.#phase !== 'heal') this.#finish();
     if (!this.#over) this.#options.cluster.clock.timer(INTERRUPTED_HEAL_MAX_MS, () => this.#finish());
   }
@@ -401,7 +401,7 @@ class Phases implements RunPhases {
     this.#loadEnd = end;
     // The caller may be in the middle of an event that not every listener has received yet.
     this.#options.cluster.clock.timer(0, () => {
-      if (!this.#over) this.#endLoadPhase();
+      if (!this.#over) this.#endLoadPhase({ lack: 'the load ended early', advice: 'Remove the cause of the early end of the load' });
     });
   }
 
@@ -510,12 +510,12 @@ class Phases implements RunPhases {
     });
   }
 
-  #endLoadPhase(): void {
+  #endLoadPhase(earlyEnd?: EarlyEnd): void {
     const { core, phases } = this.#options.decisions.toPlan();
     if (this.#loadEndsAt === undefined) return;
     this.#loadEndsAt = undefined;
     this.#loadToMs = this.#options.cluster.clock.now();
-    this.#faults.stop();
+    this.#faults.stop(earlyEnd);
     const isCutShort = this.#interrupted !== undefined || this.#loadEnd !== undefined;
     if (core === undefined || phases.coreMs === 0 || isCutShort || this.#faults.isStuck) return this.#heal();
     this.#enter('core');
