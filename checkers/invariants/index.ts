@@ -144,7 +144,7 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
     const reason = [...new Set(findings.map(({ title }) => title))].join('; ');
     return { verdict: 'invalid', reason, findings, counts, ...undecided, ...stopped };
   }
-  if (doubts.length > 0) return { verdict: 'unknown', reason: doubts.join('; '), findings, counts, ...stopped };
+  if (doubts.length > 0) return { verdict: 'unknown', reason: doubts.join('; '), reasons: doubts, findings, counts, ...stopped };
   const checked = all.length === 0 ? [ONLY_ANSWERS] : all.map(({ name }) => `"${name}" holds.`);
   return { verdict: 'valid', findings, data: { summary: [...checked, ...answers.remarks] } };
 }

@@ -113,9 +113,9 @@ function whyInconclusive({ checkers, note }: RunSummary): string {
   return name === undefined ? (note ?? 'it gave no reason') : `${name}: ${result?.reason ?? 'it gave no reason'}`;
 }
 
-/** The shortest of several reasons. */
+/** The shortest of several reasons. A run of an earlier release has only their joined text, which stays whole. */
 function whyVacuous({ checkers }: RunSummary): string {
-  const reasons = (checkers['vacuity']?.reason ?? 'it gave no reason').replace(/^the run proves nothing: /, '').split('; ');
+  const { reason: joined = 'it gave no reason', reasons = [joined.replace(/^the run proves nothing: /, '')] } = checkers['vacuity'] ?? {};
   return reasons.reduce((shortest, reason) => (reason.length < shortest.length ? reason : shortest));
 }
 

@@ -281,6 +281,8 @@ export interface CheckerResult {
   readonly verdict: Verdict;
   /** The reason for `unknown`, or the meaning of `invalid` in one sentence. */
   readonly reason?: string;
+  /** The parts of the `reason` for `unknown`, if it is a list. A reason may quote any text, so the joined one cannot be split. */
+  readonly reasons?: readonly string[];
   readonly findings: readonly Finding[];
   /** With `invalid`: why the verdict would be `unknown` without the findings. If they are all known, the run is then inconclusive. */
   readonly undecided?: string;

@@ -24,7 +24,9 @@ export interface RunSummary {
   readonly images?: readonly UsedImage[];
   /** By node: how often its program ended by itself, and `restart` started it again. */
   readonly restarts?: Readonly<Record<string, number>>;
-  readonly checkers: Readonly<Record<string, { readonly verdict: Verdict; readonly reason?: string }>>;
+  readonly checkers: Readonly<
+    Record<string, { readonly verdict: Verdict; readonly reason?: string; readonly reasons?: readonly string[] }>
+  >;
   readonly ops: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly faults: readonly FaultReport[];
   /** What the run had to show, with the evidence. Absent in runs of earlier releases. `sim` keeps only those that seeds meet for each other. */

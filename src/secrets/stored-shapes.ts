@@ -367,6 +367,7 @@ const lanes: FieldsOf<LanesData> = {
 const result: Shape = {
   verdict: 'own',
   reason: 'data',
+  reasons: 'data',
   findings: findingShape,
   undecided: 'data',
   counts: 'word',
@@ -474,7 +475,7 @@ export const verdictShape: Shape = {
   systemVersion: 'word',
   images: { reference: 'data', digest: 'word', user: 'data', nodes: 'own' },
   restarts: 'word',
-  checkers: new Named({ verdict: 'own', reason: 'data' }),
+  checkers: new Named({ verdict: 'own', reason: 'data', reasons: 'data' }),
   results: new Named(result),
   leading: {
     checker: 'word',

@@ -10,7 +10,8 @@ export function firstSentences(text: string, chars: number): string {
 
 /** A message for the place below its headline: without its first sentence, or that sentence's part after a colon, if the headline has it. */
 export function withoutHeadline(message: string, headline: string): string {
-  const [first = ''] = message.split(/\.(?: |$)/, 1);
+  // A full stop in a quoted answer ends no sentence.
+  const [first = ''] = /^(?:"[^"\n]*"|[^.]|\.(?! |$))*/.exec(message) ?? [];
   const rest = message.slice(first.length);
   if (headline.toLowerCase().includes(first.toLowerCase())) return rest.slice('. '.length);
   const colon = first.indexOf(': ');

@@ -8,6 +8,6 @@ export function judgeGoals(goals: readonly Goal[], faults: readonly FaultReport[
   const counts = { faults: faults.length, missing: countOf('missing'), idle: countOf('idle'), okDuringFaults };
   const lacks = openGoals(goals).map(({ lack, what }) => lack ?? what);
   if (lacks.length === 0) return { verdict: 'valid', findings: [], counts };
-  return { verdict: 'unknown', reason: `${provesNothing}${lacks.join('; ')}`, findings: [], counts };
+  return { verdict: 'unknown', reason: `${provesNothing}${lacks.join('; ')}`, reasons: lacks, findings: [], counts };
 }
 export { goal } from '../../core/index.ts';

@@ -128,7 +128,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     seed: plan.seed,
     outcome,
     checkers: Object.fromEntries(
-      Object.entries(results).map(([name, { verdict, reason: why }]) => [name, why === undefined ? { verdict } : { verdict, reason: why }]),
+      Object.entries(results).map(([name, { verdict, reason: why, reasons }]) => [name, { verdict, ...defined({ reason: why, reasons }) }]),
     ),
     ops: countOperations(input.history),
     faults: input.faults,
