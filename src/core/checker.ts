@@ -222,6 +222,8 @@ export interface NodeState {
   readonly committed?: number;
   /** If the values come from a polled status: how long after the moment it arrived. Negative for an earlier one. */
   readonly polledAfterMs?: Ms;
+  /** The poll on the other side of the moment, if it shows another role. The role at the moment is then not known. */
+  readonly otherPoll?: Omit<NodeState, 'node' | 'otherPoll'>;
 }
 
 /** What usually causes a violation, and what usually fixes it, each in a sentence or two. */

@@ -7,7 +7,7 @@ import { overlap } from './dating.ts';
 import { nameOfAnomaly } from './headline.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { transactionsOf } from './kinds/transactions.ts';
-import { latestLeader } from './node-states.ts';
+import { latestLeader, mayHaveLed } from './node-states.ts';
 
 /** The advice of the finding itself, or else that of its anomaly. Undefined for a kind whose causes have too little in common. */
 export function adviceFor(finding: Pick<Finding, 'rule' | 'evidence' | 'about' | 'harm'>): Advice | undefined {
@@ -46,8 +46,11 @@ function fittingAdvice(finding: Finding, faults: readonly FaultReport[]): Advice
 
   const reader = answer.nodes.find(({ node }) => node === answer.node);
   // A follower has passed the write on, but a leader acknowledges it itself, even one that has been replaced.
-  const writer = write.nodes.find(({ node, leads }) => leads && node === write.node) ?? latestLeader(write.nodes);
+  const acknowledger = write.nodes.find(({ node, leads }) => leads && node === write.node);
+  const writer = acknowledger ?? latestLeader(write.nodes);
   if (reader?.leads !== true || writer === undefined) return undefined;
+  // A role that has changed between two polls is not known.
+  if ([reader, ...(acknowledger === undefined ? write.nodes : [acknowledger])].some(mayHaveLed)) return undefined;
   if (reader.node === writer.node && reader.epoch === writer.epoch) return kind === 'stale-read' ? readBeforeApplied : undefined;
   if (reader.epoch === undefined || writer.epoch === undefined) return undefined;
   if (reader.epoch < writer.epoch) return readAtOldLeader;

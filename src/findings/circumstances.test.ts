@@ -186,10 +186,22 @@ describe('the states of the nodes', () => {
     dated(missed('stale-read', 1000, 2000), { statuses, faults }).states?.map((state) => describeState(state, 'term'));
 
   it('come from the nearest poll, whose distance is told', () => {
-    const statuses = polls([990, 'n1', 'leader', 3, 50], [1800, 'n2', 'follower', 3, 48], [2010, 'n2', 'leader', 4, 48]);
+    const statuses = polls([990, 'n1', 'leader', 3, 50], [1800, 'n2', 'leader', 4, 48], [2900, 'n2', 'leader', 4, 49]);
     expect(told(statuses)).toEqual([
       'n1 was the leader of term 3 with commit index 50 (polled 10 ms earlier)',
-      'n1 still considered itself the leader of term 3 with commit index 50 (polled 1,010 ms earlier), and n2 was the leader of term 4 with commit index 48 (polled 10 ms later)',
+      'n1 still considered itself the leader of term 3 with commit index 50 (polled 1,010 ms earlier), and n2 was the leader of term 4 with commit index 48 (polled 200 ms earlier)',
+    ]);
+    expect(told(polls([1800, 'n2', 'follower', 3, 40], [2010, 'n2', 'follower', 3, 48]))).toEqual([
+      'n2 was a follower in term 3 with commit index 48 (polled 10 ms later), and no node reported that it led',
+    ]);
+  });
+
+  it('name both roles of a node whose role has changed between two polls', () => {
+    expect(told(polls([990, 'n1', 'leader', 3], [1800, 'n2', 'follower', 3], [2010, 'n2', 'leader', 4]))?.[1]).toBe(
+      'n1 considered itself the leader of term 3 (polled 1,010 ms earlier), and n2 was changing from a follower in term 3 (polled 200 ms earlier) to the leader of term 4 (polled 10 ms later)',
+    );
+    expect(told(polls([1990, 'n2', 'leader', 2], [2300, 'n2', 'follower', 3]))).toEqual([
+      'n2 was changing from the leader of term 2 (polled 10 ms earlier) to a follower in term 3 (polled 300 ms later)',
     ]);
   });
 
@@ -251,6 +263,16 @@ describe('advice', () => {
     expect(under('leader', 4)).toMatch(/^A new leader/);
     expect(under('leader', 2)).toMatch(/^A leader that had been replaced/);
     expect(under('follower', 3)).toMatch(/^A node answered from its own copy/);
+  });
+
+  it('rests on no role that has changed between two polls', () => {
+    const stale = missed('stale-read', 1000, 2000);
+    const changes = [
+      polls([999, 'n1', 'leader', 3], [1800, 'n2', 'follower', 3], [2001, 'n2', 'leader', 4]),
+      polls([999, 'n1', 'leader', 3], [1999, 'n2', 'leader', 2], [2100, 'n2', 'follower', 3]),
+      polls([999, 'n1', 'leader', 3], [1100, 'n1', 'leader', 5], [1999, 'n2', 'leader', 4]),
+    ];
+    for (const statuses of changes) expect(causeOf(stale, { statuses })).toBe(causeOf(stale, {}));
   });
 
   it('is the same for each name of a failed write that took effect', () => {

@@ -73,11 +73,9 @@ export class StatusLog {
   /** Leaves out each node that is down, or whose process has not reported a role. */
   at(atMs: Ms, faults: readonly FaultReport[]): NodeState[] {
     const states = [...this.#byNode].flatMap(([node, statuses]): NodeState[] => {
-      const status = statusNear(statuses, atMs, stopsOf(node, faults));
-      if (status?.role === undefined) return [];
-      const { role, leads, epoch, committed, isPolled } = status;
-      const polledAfterMs = isPolled ? Math.round(status.atMs - atMs) : undefined;
-      return [{ node, role, leads, ...defined({ epoch, committed, polledAfterMs }) }];
+      const [state, other] = statusesNear(statuses, atMs, stopsOf(node, faults)).map((status) => stateOf(status, atMs));
+      if (state === undefined) return [];
+      return [{ node, ...state, ...(other !== undefined && hasOtherRole(state, other) && { otherPoll: other }) }];
     });
     return states.sort((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
   }
@@ -130,8 +128,11 @@ function stopsOf(node: NodeId, faults: readonly FaultReport[]): Ms[] {
   );
 }
 
-/** A node may have been elected since its last poll, so the next poll is taken if it is nearer. */
-function statusNear(statuses: Sequence<Status>, atMs: Ms, stopsMs: readonly Ms[]): Status | undefined {
+/**
+ * The status that holds at the moment, or the polls before and after it. A node may have been elected since its last poll, so the next poll
+ * comes first if it is nearer.
+ */
+function statusesNear(statuses: Sequence<Status>, atMs: Ms, stopsMs: readonly Ms[]): Status[] {
   const next = firstIndex(statuses.length, (i) => (statuses.at(i)?.atMs ?? 0) > atMs);
   const ofSameProcess = (status: Status | undefined): Status | undefined => {
     const isStopped = stopsMs.some((stopMs) => stopMs < atMs !== stopMs < (status?.atMs ?? 0));
@@ -139,8 +140,26 @@ function statusNear(statuses: Sequence<Status>, atMs: Ms, stopsMs: readonly Ms[]
   };
   const before = next === 0 ? undefined : ofSameProcess(statuses.at(next - 1));
   const after = ofSameProcess(statuses.at(next));
-  if (before === undefined || !before.isPolled || before.leads || after === undefined) return before;
-  return after.atMs - atMs < atMs - before.atMs ? after : before;
+  if (before === undefined) return [];
+  if (!before.isPolled || after === undefined) return [before];
+  return !before.leads && after.atMs - atMs < atMs - before.atMs ? [after, before] : [before, after];
+}
+
+type ReportedState = NonNullable<NodeState['otherPoll']>;
+
+function stateOf({ role, leads, epoch, committed, isPolled, atMs }: Status, momentMs: Ms): ReportedState | undefined {
+  const polledAfterMs = isPolled ? Math.round(atMs - momentMs) : undefined;
+  return role === undefined ? undefined : { role, leads, ...defined({ epoch, committed, polledAfterMs }) };
+}
+
+/** A leader of another epoch has lost its role in between. */
+function hasOtherRole(one: ReportedState, other: ReportedState): boolean {
+  return one.role !== other.role || one.leads !== other.leads || (one.leads && one.epoch !== other.epoch);
+}
+
+/** Whether the polls leave open if the node led at the moment, or in which epoch. */
+export function mayHaveLed({ leads, otherPoll }: NodeState): boolean {
+  return otherPoll !== undefined && (leads || otherPoll.leads);
 }
 
 /** Of the nodes that consider themselves the leader, the one with the highest epoch. Undefined if the epochs do not single one out. */
@@ -154,9 +173,10 @@ export function latestLeader(nodes: readonly NodeState[]): NodeState | undefined
  * `epochName`: the system's word, like `term`.
  */
 export function describeState({ node: involved, nodes, committedAtCall }: FindingState, epochName: string): string {
-  const leaders = nodes.filter(({ leads }) => leads).sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0));
-  const follower = nodes.filter(({ node, leads }) => node === involved && !leads);
-  const latest = latestLeader(nodes);
+  const leaders = nodes.filter((state) => state.leads || mayHaveLed(state)).sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0));
+  const follower = nodes.filter((state) => state.node === involved && !leaders.includes(state));
+  // Beside a node that may have led, no other is known to have been the latest leader.
+  const latest = nodes.some(mayHaveLed) ? undefined : latestLeader(nodes);
   const clauses = [...follower, ...leaders].map((state) => describeNode(state, latest, epochName));
   if (leaders.length === 0) clauses.push('no node reported that it led');
   const atCall = committedAtCall === undefined ? '' : `; at the call, the commit index of ${involved} had been ${committedAtCall}`;
@@ -164,13 +184,20 @@ export function describeState({ node: involved, nodes, committedAtCall }: Findin
 }
 
 function describeNode(state: NodeState, latest: NodeState | undefined, epochName: string): string {
-  const { node, role, leads, epoch, committed, polledAfterMs } = state;
-  const ofEpoch = (word: string): string => (epoch === undefined ? '' : ` ${word} ${epochName} ${epoch}`);
+  const { node, leads, otherPoll } = state;
+  if (otherPoll !== undefined) {
+    const polls = [state, otherPoll].sort((a, b) => (a.polledAfterMs ?? 0) - (b.polledAfterMs ?? 0));
+    return `${node} was changing from ${polls.map((poll) => describeRole(poll, epochName)).join(' to ')}`;
+  }
   const claim = latest === undefined ? 'considered itself' : 'still considered itself';
-  const verb = state === latest ? 'was' : claim;
-  const position = leads ? `${verb} the ${role}${ofEpoch('of')}` : `was a ${role}${ofEpoch('in')}`;
+  return `${node} ${!leads || state === latest ? 'was' : claim} ${describeRole(state, epochName)}`;
+}
+
+function describeRole({ role, leads, epoch, committed, polledAfterMs }: ReportedState, epochName: string): string {
+  const ofEpoch = (word: string): string => (epoch === undefined ? '' : ` ${word} ${epochName} ${epoch}`);
+  const position = leads ? `the ${role}${ofEpoch('of')}` : `a ${role}${ofEpoch('in')}`;
   const index = committed === undefined ? '' : ` with commit index ${committed}`;
-  return `${node} ${position}${index}${describePoll(polledAfterMs)}`;
+  return `${position}${index}${describePoll(polledAfterMs)}`;
 }
 
 function describePoll(afterMs: Ms | undefined): string {
