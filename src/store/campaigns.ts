@@ -102,6 +102,14 @@ export function listCampaignPages(root: string): { readonly suite: string; reado
     .sort((a, b) => (a.name < b.name ? 1 : a.name > b.name ? -1 : a.suite < b.suite ? -1 : 1));
 }
 
+/** The files of the campaigns that have no page, like those of a single run, newest first. */
+export function listCampaignsWithoutPage(root: string): string[] {
+  const pages = new Set(filesIn(root, pageEnding));
+  return filesIn(root)
+    .filter((file) => !pages.has(campaignPageOf(file)))
+    .sort((a, b) => (basename(a) < basename(b) ? 1 : -1));
+}
+
 /** Finds a campaign by the path of its file or its page; undefined for any other path. */
 export function findCampaign(reference: string): StoredCampaign | undefined {
   const isPage = reference.endsWith(pageEnding);

@@ -16,6 +16,7 @@ export {
   freeCampaignPage,
   hasCampaigns,
   listCampaignPages,
+  listCampaignsWithoutPage,
   readCampaigns,
   replaceCampaign,
   type StoredCampaign,

@@ -319,6 +319,24 @@ export function readCampaign(root: string, { suite, name }: { readonly suite: st
   };
 }
 
+/** A command that did not pass although its runs did, as when a limit of its gate is missed or not decided. */
+export interface FailedCommand {
+  /** The folders of its runs, relative to the results folder. */
+  readonly runs: readonly string[];
+  readonly sentence: string;
+}
+
+export function readFailedCommand(file: string): FailedCommand | undefined {
+  const { value } = readJson(file);
+  if (!isJsonObject(value)) return undefined;
+  const summary = objectAt(value, 'summary');
+  const runs = listAt(summary, 'runs').filter(isJsonObject);
+  const { outcome } = summary;
+  if (!isOutcome(outcome) || outcome === 'pass' || runs.some((run) => run['outcome'] !== 'pass')) return undefined;
+  const { resultLine = outcome } = resultLineOf(value, summary);
+  return { runs: runs.map(({ dir }) => String(dir)), sentence: `The run passed, but its command did not. ${resultLine}` };
+}
+
 /** The sentence that describes the campaign in the report, if its file is complete enough. */
 function resultLineOf({ leftBecause }: JsonObject, summary: Json | undefined): Pick<CampaignFacts, 'resultLine'> {
   const reasons = typeof leftBecause === 'string' ? [leftBecause] : [];

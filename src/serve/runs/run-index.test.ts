@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { renderPage } from '../page/layout.tsx';
 import { runsPage } from '../page/runs.tsx';
@@ -34,6 +34,16 @@ async function read(index: RunIndex) {
 }
 
 describe('RunIndex', () => {
+  it('says of a run that passed if its command did not', async () => {
+    for (const [i, outcome] of ['pass', 'inconclusive'].entries()) {
+      const runs = [{ dir: relative(root, store(i, 'pass')), outcome: 'pass' }];
+      writeFileSync(join(root, 'smoke', `${i}.campaign.json`), JSON.stringify({ summary: { outcome, runs } }));
+    }
+    const index = new RunIndex(root);
+    await index.refresh();
+    expect(index.listing.runs.map(({ headline }) => headline?.includes('its command did not'))).toEqual([true, false]);
+  });
+
   it('lists runs newest first, and finds them only by plan and name', async () => {
     for (const number of [3, 1, 2]) store(number, 'pass');
     const index = new RunIndex(root);

@@ -1,13 +1,15 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { orUndefined } from '../../core/index.ts';
+import { defined, orUndefined } from '../../core/index.ts';
 import { type SearchTerm, searchTerms } from '../../report/index.ts';
-import { isRunning, listRunFolders, type RunFolder, runFiles } from '../../store/index.ts';
-import { type RunFacts, readFacts } from './read-run.ts';
+import { isRunning, listCampaignsWithoutPage, listRunFolders, type RunFolder, runFiles } from '../../store/index.ts';
+import { type FailedCommand, type RunFacts, readFacts, readFailedCommand } from './read-run.ts';
 
 /** Maximum number of runs. Older ones are left out, and the page shows how many. */
 const RUNS_INDEXED_MAX = 20_000;
+/** The result of the command is looked up for this many of the newest commands without a page. */
+const COMMANDS_READ_MAX = 1000;
 /** The folder is not read again within this time. */
 const REFRESH_MS = 1000;
 /** Reading pauses after this time, so that other requests are answered. */
@@ -52,6 +54,8 @@ export class RunIndex {
   readonly #root: string;
   readonly #maxRuns: number;
   #known = new Map<string, CachedRun>();
+  /** By the path and the modification time of the campaign's file. */
+  #commands = new Map<string, FailedCommand | undefined>();
   #listing: Listing = { runs: [], unread: 0, omitted: 0 };
   #byName = new Map<string, ListedRun>();
   #refreshing: Promise<void> | undefined;
@@ -102,8 +106,26 @@ export class RunIndex {
       sliceEndsMs = performance.now() + SLICE_MS;
     }
     this.#known = known;
-    this.#show({ runs, unread: 0, omitted: all.length - candidates.length });
+    const sentences = await this.#readFailedCommands();
+    const withCommand = (run: ListedRun): ListedRun => ({
+      ...run,
+      ...defined({ headline: sentences.get(runIndexKey(run.plan, run.name)) }),
+    });
+    this.#show({ runs: runs.map(withCommand), unread: 0, omitted: all.length - candidates.length });
     this.#refreshedAtMs = performance.now();
+  }
+
+  /** A command with a single run has no page, so only the row of that run can say that it did not pass. Returns a sentence for each run. */
+  async #readFailedCommands(): Promise<ReadonlyMap<string, string>> {
+    const commands = new Map<string, FailedCommand | undefined>();
+    for (const file of orUndefined(() => listCampaignsWithoutPage(this.#root))?.slice(0, COMMANDS_READ_MAX) ?? []) {
+      const key = `${file} ${orUndefined(() => statSync(file))?.mtimeMs}`;
+      const isKnown = this.#commands.has(key);
+      commands.set(key, isKnown ? this.#commands.get(key) : readFailedCommand(file));
+      if (!isKnown) await setImmediate();
+    }
+    this.#commands = commands;
+    return new Map([...commands.values()].flatMap((command) => command?.runs.map((run) => [run, command.sentence] as const) ?? []));
   }
 
   #show(listing: Listing): void {
