@@ -34,8 +34,8 @@ describe('when every node has crashed', () => {
   });
 
   it('no scenario or goal advises a longer time limit', () => {
-    const entry = parseSuite('name: scenarios\nsystem: raft\nnodes: 3\nedition: 2\nworkload: kv\n', 'suite.yaml');
-    const { scenarios = [], goals = [] } = runWithHosts(planOf(entry), { host: allOnce }).verdict;
+    const aims = { hasFailovers: true, isChecked: true, faults: ['kill', 'pause', 'partition-isolate'], scenarioFaults: ['delay', 'hold'] };
+    const { scenarios = [], goals = [] } = runWithHosts({ ...plan, faults: [], aims }, { host: allOnce }).verdict;
     expect(scenarios).toContainEqual(expect.objectContaining({ state: 'no-time', advice: 'Fix the crash first' }));
     expect([...scenarios, ...goals].filter(({ advice }) => advice?.includes('time limit'))).toEqual([]);
   });

@@ -15,5 +15,9 @@ it('names the fields that `converged` compares, and not those that are meant to 
   expect(describeValues(bodies, (all) => new Set([...all.values()].map((body) => Object(body).log.last)).size === 1)).toBe(
     'log.last is 10 on n1, 20 on n2',
   );
+  const blanking = (all: ReadonlyMap<string, unknown>): boolean =>
+    new Set([...all.values()].map((body) => JSON.stringify(Object.assign(Object(body), { id: 0, host: 0, pid: 0, uptime: 0, log: 0 }))))
+      .size === 1;
+  expect(describeValues(bodies, blanking)).toBe('sum is 1 on n1, 2 on n2');
   expect(describeValues(bodies, () => false)).toBe(describeValues(bodies));
 });

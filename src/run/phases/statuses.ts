@@ -7,7 +7,6 @@ import {
   isJsonObject,
   type Json,
   type NodeId,
-  orUndefined,
   probeThrew,
   type ResolvedService,
   type ResolvedSystem,
@@ -189,14 +188,16 @@ function fieldsReadBy(converged: (statuses: Statuses) => boolean, bodies: Readon
   const watch = (value: Json, path: string): Json => {
     read.add(path);
     if (!isJsonObject(value)) return value;
-    const getters = Object.entries(value).map(([name, item = null]) => [
-      name,
-      { enumerable: true, get: () => watch(item, path === '' ? name : `${path}.${name}`) },
-    ]);
-    return Object.defineProperties({}, Object.fromEntries(getters));
+    const copy: Record<string, Json> = {};
+    for (const [name, item = null] of Object.entries(value)) {
+      const get = (): Json => watch(item, path === '' ? name : `${path}.${name}`);
+      // A function may overwrite or delete the fields that it wants to ignore.
+      const set = (other: Json): void => void Object.defineProperty(copy, name, { value: other, writable: true });
+      Object.defineProperty(copy, name, { enumerable: true, configurable: true, get, set });
+    }
+    return copy;
   };
-  // A function that changes its argument fails on getters. The fields that it has read until then still count.
-  orUndefined(() => converged(new Map([...bodies].map(([node, body]) => [node, watch(body, '')]))));
+  converged(new Map([...bodies].map(([node, body]) => [node, watch(body, '')])));
   return read;
 }
 
