@@ -15,16 +15,25 @@ interface Model {
   readonly seed?: number;
   readonly endsAtViolation?: boolean;
   readonly countUntilMs?: number;
+  readonly loadMaxMs?: number;
   /** Whether the run with this number, from 1, has only another finding of the original run. */
   readonly isAside?: (name: string, number: number) => boolean;
 }
 
-async function search({ chances, seed = 1, endsAtViolation = false, countUntilMs = Number.POSITIVE_INFINITY, isAside }: Model) {
+async function search({
+  chances,
+  seed = 1,
+  endsAtViolation = false,
+  countUntilMs = Number.POSITIVE_INFINITY,
+  isAside,
+  loadMaxMs = Number.POSITIVE_INFINITY,
+}: Model) {
   let nowMs = 0;
   const tried: string[] = [];
   const kept = new Set<object>();
   const best = await searchScenarios<FailedRun & { isLate: boolean }>({
     plans,
+    loadMaxMs,
     countUntilMs,
     async runPlan({ name, phases }) {
       tried.push(name);
@@ -87,4 +96,12 @@ it('does not take a scenario that shows only another finding', async () => {
 
 it('returns nothing if no scenario fails', async () => {
   expect(await search({ chances: {} })).toEqual({ best: undefined, tried: ['a', 'b', 'a', 'c'] });
+});
+
+it('lengthens no plan beyond the load of the given run', async () => {
+  const loadMaxMs = USUAL_MS + REPEAT_MS;
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const { best } = await search({ chances: { a: 0.3 }, seed, endsAtViolation: true, loadMaxMs });
+    expect(best?.plan.phases.safetyMs ?? 0).toBeLessThanOrEqual(loadMaxMs);
+  }
 });

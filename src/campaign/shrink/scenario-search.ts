@@ -20,6 +20,8 @@ export interface ScenarioSearchOptions<Run extends FailedRun>
   extends Pick<RepeatedSearchOptions<Run>, 'runPlan' | 'discard' | 'progress' | 'now'> {
   /** The most likely one comes first. */
   readonly plans: readonly Plan[];
+  /** No plan is lengthened beyond this time limit. Default: no bound. */
+  readonly loadMaxMs?: Ms;
   /** A plan that has always failed is not run again if that would end after this time. */
   readonly countUntilMs: Ms;
   /** Whether the failure came only in the later half of the run's repeats, so that the next run might miss it. */
@@ -60,7 +62,7 @@ async function findDependable<Run extends FailedRun>(
   const [first, second, ...others] = options.plans;
   if (first === undefined) return undefined;
   // The likeliest scenario may have missed by chance, so its second try comes early.
-  const queue = [first, ...(second === undefined ? [] : [second]), longer(first), ...others];
+  const queue = [first, ...(second === undefined ? [] : [second]), longer(first, options), ...others];
   for (let plan = queue.shift(); plan !== undefined; plan = queue.shift()) {
     const wanted = plan;
     if (failed.some((candidate) => isDeepStrictEqual(candidate.plan, wanted))) continue;
@@ -71,13 +73,13 @@ async function findDependable<Run extends FailedRun>(
     const isUsual = options.plans.includes(plan);
     // If the violation ends the repeats, more of them cost a failing run nothing, and this run is also one of the longer plan.
     const isLengthened = isUsual && timelineOf(run.history).lastFaultMs < EARLY_SHARE * plan.phases.safetyMs;
-    const candidate = { plan: isLengthened ? longer(plan) : plan, run, fails: { count: 1, of: 1 } };
+    const candidate = { plan: isLengthened ? longer(plan, options) : plan, run, fails: { count: 1, of: 1 } };
     failed.push(candidate);
     const isTooShort = (): boolean => missesOf(candidate) > 0 || (isUsual && !isLengthened && options.isLate(candidate.run));
     await count(candidate, isTooShort, fromMs, options);
     if (!isTooShort()) return candidate;
     // After a miss, one short run may show that the next suspect suits the bug better.
-    if (failed.length <= RETRIES_MAX) queue.splice(Math.min(1, missesOf(candidate)), 0, longer(candidate.plan));
+    if (failed.length <= RETRIES_MAX) queue.splice(Math.min(1, missesOf(candidate)), 0, longer(candidate.plan, options));
   }
   return undefined;
 }
@@ -95,8 +97,8 @@ async function firstRun<Run extends FailedRun>(
   return 'missed';
 }
 
-function longer(plan: Plan): Plan {
-  return withPhases(plan, { safetyMs: LONGER_FACTOR * plan.phases.safetyMs });
+function longer(plan: Plan, { loadMaxMs = Number.POSITIVE_INFINITY }: { readonly loadMaxMs?: Ms }): Plan {
+  return withPhases(plan, { safetyMs: Math.min(LONGER_FACTOR * plan.phases.safetyMs, loadMaxMs) });
 }
 
 /** `fromMs`: when the last run began. */

@@ -180,6 +180,26 @@ export function measurePlanSize(plan: Plan, history: readonly HistoryEvent[], fi
   return { operations, faults: faultCount(plan, history), nodes: plan.system.nodes.length };
 }
 
+/** The size of the run that is shrunk, which no result may exceed in any respect. */
+export interface SizeLimit extends PlanSize {
+  /** Its time limit, or the length of its load if scenarios went on for longer. */
+  readonly loadMs: Ms;
+}
+
+export function limitOf(size: PlanSize, plan: Plan, history: readonly HistoryEvent[]): SizeLimit {
+  const { lastCompletedMs, lastFaultMs } = timelineOf(history);
+  return { ...size, loadMs: Math.max(plan.phases.safetyMs, Math.ceil(lastCompletedMs), Math.ceil(lastFaultMs)) };
+}
+
+export function exceeds(limit: SizeLimit, size: PlanSize, { phases }: Plan): boolean {
+  return hasMore(size, limit) || phases.safetyMs > limit.loadMs;
+}
+
+/** Whether the first size has more operations, more faults or more nodes. */
+export function hasMore(size: PlanSize, other: PlanSize): boolean {
+  return size.operations > other.operations || size.faults > other.faults || size.nodes > other.nodes;
+}
+
 /** The size of a plan that is being shrunk. A trial ends at its violation, but the rest of its script counts too. */
 export function sizeOfTrial(plan: Plan, { history, finding }: Trial & { readonly finding: Finding }): PlanSize {
   const size = measurePlanSize(plan, history, finding);

@@ -25,7 +25,7 @@ import { asShrunk, makePortable, withLoadCutAt } from './regression-plan.ts';
 import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
 import { withRoleInMajorityPhase, withRoles } from './roles.ts';
 import { searchScenarios } from './scenario-search.ts';
-import { measurePlanSize, type PlanSize, type SearchEnd } from './search.ts';
+import { exceeds, limitOf, measurePlanSize, type PlanSize, type SearchEnd } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
 import { describeRun, describeShrink, type Election, electionsIn, explainStored } from './story.ts';
@@ -87,25 +87,36 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
     else if (failed.isAside !== true) failures += 1;
     return failed ?? 'missed';
   };
-  const report = (best: Candidate<StoredFailure>): void =>
-    progress?.({ trials: trials.count, elapsedMs: trials.elapsedMs, size: sizeOfCandidate(best), fails: best.fails });
-  const common = { runPlan, now, interrupted, progress: report, discard: (each: StoredFailure) => trials.remove(each) };
   const start = { plan: fixed, run, fails: { count: 1, of: first.runs } };
+  const given = { ...start, fails: { ...start.fails } };
   const before = sizeOfCandidate(start);
+  const limit = limitOf(before, stored, run.history);
+  const isLarger = (each: Candidate<StoredFailure>): boolean => each.run !== run && exceeds(limit, sizeOfCandidate(each), each.plan);
+  const report = (candidate: Candidate<StoredFailure>): void => {
+    const shown = isLarger(candidate) ? given : candidate;
+    progress?.({ trials: trials.count, elapsedMs: trials.elapsedMs, size: sizeOfCandidate(shown), fails: shown.fails });
+  };
+  // The given run is the result if no smaller one fails.
+  const discard = (each: StoredFailure): void => (each === run ? undefined : trials.remove(each));
+  const common = { runPlan, now, interrupted, progress: report, discard };
   report(start);
 
-  const plans = scenarioPlans(withRoleInMajorityPhase(led), evidenceIn(first.verdict, classes), system);
+  const plans = scenarioPlans(withRoleInMajorityPhase(led), evidenceIn(first.verdict, classes), system, limit.loadMs);
   const countUntilMs = beganAtMs + COUNTING_FACTOR * first.verdict.durationMs;
-  const alone = await searchScenarios({
+  const ofScenarios = await searchScenarios({
     ...common,
     missed: () => report(start),
     plans,
+    loadMaxMs: limit.loadMs,
     countUntilMs,
     isLate: ({ verdict }) => isLate(classes, verdict),
   });
-  let best = alone ?? start;
+  const alone = ofScenarios !== undefined && isLarger(ofScenarios) ? undefined : ofScenarios;
+  // A run of one scenario that fails dependably is the best test already.
+  const isDependable = ofScenarios !== undefined && ofScenarios.fails.count > missesOf(ofScenarios);
+  let best = alone ?? given;
   let end: SearchEnd = interrupted() ? 'interrupted' : 'scenarios';
-  if (alone === undefined || alone.fails.count <= missesOf(alone)) {
+  if (!isDependable || (alone === undefined && stored.aims?.only === undefined)) {
     const ofSteps = await new RepeatedSearch(start, {
       ...common,
       timing: timingOf(system, fixed.system.config),
@@ -113,8 +124,9 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
       budgetMs: options.budgetMs - trials.elapsedMs,
     }).shrink();
     // The run from before shrinking shows nothing about its plan with fixed steps.
-    best = alone !== undefined && ofSteps.best.run === run ? alone : moreDependable(alone ?? ofSteps.best, ofSteps.best);
-    if (best === ofSteps.best) end = ofSteps.end;
+    const isUsable = !isLarger(ofSteps.best) && (alone === undefined || ofSteps.best.run !== run);
+    if (isUsable) best = moreDependable(alone ?? ofSteps.best, ofSteps.best);
+    if (best !== alone) end = ofSteps.end;
   }
   trials.keepOnly(best.run.dir);
   if (failures === 0) return { notReproduced: describeMiss(failure, trials.count, interrupted()) };
@@ -124,15 +136,28 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   makePortable(dir);
   const problem = pointLatest(resolve(root), dir);
   if (problem !== undefined) process.stderr.write(`faultline: ${problem}\n`);
-  const after = sizeOfCandidate(best);
+  const isUnchanged = best.run === run;
+  const after = isUnchanged ? before : sizeOfCandidate(best);
   const scenarios = scenariosBehind(plan, plan.aims === undefined ? first.verdict : verdict);
   const steps = describeRun({ plan, history, finding, scenarios, elections: electionsOf(best.run, plan, system) });
   const story = describeShrink(after, steps, { finding, explanation: explainStored(finding, verdict) });
-  return { shrunk: { before, after, dir, fails: best.fails, end, trials: trials.count, story, reproduce: reproduceCommand(dir, plan) } };
+  return {
+    shrunk: {
+      before,
+      after,
+      dir,
+      fails: best.fails,
+      end,
+      ...(isUnchanged && { isUnchanged }),
+      trials: trials.count,
+      story,
+      reproduce: reproduceCommand(dir, plan),
+    },
+  };
 }
 
 /** The suspects alone, and then the last scenarios of a cluster together. */
-function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem): Plan[] {
+function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem, loadMaxMs: number): Plan[] {
   const earlier = hasGroup(plan, 'failover') ? turnsUntil(evidence) : [];
   const alone = rankSuspects(evidence).slice(0, SUSPECTS_MAX);
   const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
@@ -140,7 +165,7 @@ function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem): 
   const ownMs = plan.aims?.only === undefined || plan.isShrunk === true ? 0 : plan.phases.safetyMs;
   return [...alone.map((turn) => [turn]), ...together]
     .flatMap((turns) => withOnlyTurns(plan, turns, system) ?? [])
-    .map((usual) => withPhases(usual, { safetyMs: Math.max(usual.phases.safetyMs, ownMs) }));
+    .map((usual) => withPhases(usual, { safetyMs: Math.min(Math.max(usual.phases.safetyMs, ownMs), loadMaxMs) }));
 }
 
 /** Nodes that fail only the final checks do so after the last repeat, however many there are. */

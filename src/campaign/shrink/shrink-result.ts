@@ -45,6 +45,8 @@ export interface ShrunkRun {
   /** Of a run on real processes. */
   readonly fails?: FailureRate;
   readonly end: SearchEnd;
+  /** No smaller plan was found, so the result is the plan that was given. */
+  readonly isUnchanged?: true;
   readonly trials: number;
   readonly story: string;
   readonly reproduce: string;

@@ -62,6 +62,9 @@ import {
 } from './regression-plan.ts';
 import { reduceScenarios } from './scenario-reductions.ts';
 import {
+  exceeds,
+  hasMore,
+  limitOf,
   measurePlanSize,
   type PlanSize,
   Search,
@@ -99,25 +102,41 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
 
   const beganAtMs = now();
   let earlierTrials = 0;
+  const asGiven = asFailed(original, failure);
+  const givenSize = asGiven && measurePlanSize(asGiven.plan, asGiven.history, asGiven.finding);
+  // The way to a smaller plan may lead over a larger one.
+  const shown = (size: PlanSize): PlanSize => (givenSize !== undefined && hasMore(size, givenSize) ? givenSize : size);
   const searchOptions = (share: number): SearchOptions => ({
     oracle: oracleFor(original.plan, failure, systems),
     budgetMs: share * budgetMs - (now() - beganAtMs),
     now,
     interrupted,
     progress: ({ trials, plan, trial }) =>
-      progress?.({ trials: earlierTrials + trials, elapsedMs: now() - beganAtMs, size: sizeOfTrial(plan, trial) }),
+      progress?.({ trials: earlierTrials + trials, elapsedMs: now() - beganAtMs, size: shown(sizeOfTrial(plan, trial)) }),
   });
   const { runs, trials } = await withFewerScenarios(original, failure, systems, searchOptions(SCENARIOS_SHARE));
   earlierTrials = trials;
   const start = await chooseStart(runs, failure, systems);
   if (start === undefined) return { notReproduced: describeMiss(original.plan, failure, original.verdict) };
 
-  const first = asFailed(original, failure) ?? start.run;
+  const first = asGiven ?? start.run;
   const before = measurePlanSize(first.plan, first.history, first.finding);
   const kept = { failure, before, source: start.source.verdict, root: options.root, systems };
+  const limit = limitOf(before, first.plan, first.history);
+  const keepIfSmaller = async (plan: Plan, ofSearch: Pick<ShrunkRun, 'end' | 'trials'>): Promise<ShrinkResult> => {
+    const run = asFailed(await simulate(resolvePlan(plan, systems)), failure);
+    const size = run && measurePlanSize(run.plan, run.history, run.finding);
+    // Fixed steps of the same size may have fewer clients or keys. Scenarios of the same size have nothing less.
+    const isSmaller = size !== undefined && !exceeds(limit, size, plan) && (plan.aims === undefined || hasMore(before, size));
+    if (isSmaller) return { shrunk: { before, ...ofSearch, ...(await keep(plan, kept)) } };
+    // Scenarios repeat their run only with its own time limit and the end of its load.
+    const [given, loadEnd] = first.plan.aims === undefined ? [first.plan] : [options.plan, recorded?.loadEnd];
+    const unchanged = await keep(given, { ...kept, source: original.verdict, loadEnd, isUnchanged: true });
+    return { shrunk: { before, ...ofSearch, isUnchanged: true, ...unchanged } };
+  };
   if (start.run.plan.aims !== undefined) {
     const plan = await firstThatFails([asShrunk(start.run.plan)], failure, systems);
-    return { shrunk: { before, end: 'scenarios', trials, ...(await keep(plan ?? start.run.plan, kept)) } };
+    return keepIfSmaller(plan ?? start.run.plan, { end: 'scenarios', trials });
   }
   const shrunk = await shrinkPlan({
     ...searchOptions(1),
@@ -127,7 +146,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
     settings: drawnSettings(system),
   });
   const regression = await regressionPlanOf(shrunk.plan, expansion, failure, systems);
-  return { shrunk: { before, end: shrunk.end, trials: trials + shrunk.trials, ...(await keep(regression, kept)) } };
+  return keepIfSmaller(regression, { end: shrunk.end, trials: trials + shrunk.trials });
 }
 
 /** If the load was ended early, the result has a plan of that length, so that no trial takes the hours that the run did not. */
@@ -238,23 +257,25 @@ interface KeepOptions {
   readonly source: RunVerdict;
   readonly root: string;
   readonly systems: Systems;
+  readonly loadEnd?: RunVerdict['loadEnd'];
+  readonly isUnchanged?: boolean;
 }
 
 /** Runs the shrunk plan with all of its checkers, twice: the description made from the first run is stored with the second. */
 async function keep(
   shrunk: Plan,
-  { failure, before, source, root, systems }: KeepOptions,
+  { failure, before, source, root, systems, loadEnd, isUnchanged = false }: KeepOptions,
 ): Promise<Pick<ShrunkRun, 'after' | 'dir' | 'digest' | 'story' | 'reproduce'>> {
   const plan: Plan = { ...shrunk, name: shrunkName(shrunk.name), build: buildId() };
   const expansion = resolvePlan(plan, systems);
   const observations: NodeObservation[] = [];
-  const first = await simulate(expansion, { onObservation: (observation) => observations.push(observation) });
+  const first = await simulate(expansion, { loadEnd, onObservation: (observation) => observations.push(observation) });
   const finding = firstFindingInClass(failure, first.verdict.results);
   const after = finding === undefined ? before : measurePlanSize(first.plan, first.history, finding);
   const elections = electionsIn(observations, leadingEpochName(expansion.system));
   const steps = finding === undefined ? [] : describeRun({ ...first, finding, elections, scenarios: scenariosBehind(first.plan, source) });
-  const note = [...steps, `Shrunk from ${describeSize(before)}.`].join('\n');
-  const { verdict } = await simulate(expansion, { root, note });
+  const note = [...steps, isUnchanged ? 'Shrinking removed nothing.' : `Shrunk from ${describeSize(before)}.`].join('\n');
+  const { verdict } = await simulate(expansion, { loadEnd, root, note });
   const { dir, digest, reproduce } = verdict;
   if (verdict.outcome === 'broken' || dir === undefined || digest === undefined)
     throw new FaultlineError(verdict.code ?? 'harness-failed', verdict.reason ?? 'the shrunk run was not written');

@@ -72,8 +72,11 @@ async function shrink(run: string, flags: ShrinkFlags): Promise<number> {
     }),
   );
   if ('notReproduced' in result) return reportNotReproduced(result.notReproduced, reporters);
-  const { before, after, dir, digest, fails, end } = result.shrunk;
-  emitShown(reporters, { json: () => ({ before, after, dir, digest, fails, end }), text: () => describeShrunk(result.shrunk) });
+  const { before, after, dir, digest, fails, end, isUnchanged } = result.shrunk;
+  emitShown(reporters, {
+    json: () => ({ before, after, dir, digest, fails, end, isUnchanged }),
+    text: () => describeShrunk(result.shrunk),
+  });
   return exitCodes.pass;
 }
 
@@ -120,7 +123,7 @@ function describeRate({ count, of }: FailureRate): string {
 }
 
 /** The description of the shrunk run, the size of the original run, and the path of the report. */
-function describeShrunk({ before, story, trials, end, dir, fails, reproduce }: ShrunkRun): string {
+function describeShrunk({ before, story, trials, end, dir, fails, isUnchanged, reproduce }: ShrunkRun): string {
   const ends: Readonly<Record<ShrunkRun['end'], string>> = {
     minimal: 'nothing else can be removed',
     budget: `${fails === undefined ? 'the time limit was reached' : 'the search has used its share of the time limit'}; a longer --budget may find a smaller plan`,
@@ -130,10 +133,13 @@ function describeShrunk({ before, story, trials, end, dir, fails, reproduce }: S
         : 'the plan keeps whole scenarios, which choose their targets anew in each run',
     interrupted: 'interrupted',
   };
+  const unchanged = 'nothing could be removed, so this is the plan that was given';
+  const wasCutShort = end === 'budget' || end === 'interrupted';
+  const ending = isUnchanged === true ? [unchanged, ...(wasCutShort ? [ends[end]] : [])].join('; ') : ends[end];
   return [
     story,
     '',
-    `  from        ${describeSize(before)}, in ${trials} ${trials === 1 ? 'trial' : 'trials'}: ${ends[end]}`,
+    `  from        ${describeSize(before)}, in ${trials} ${trials === 1 ? 'trial' : 'trials'}: ${ending}`,
     ...(fails === undefined ? [] : [`  result      ${describeRate(fails)} runs on real processes`]),
     ...(existsSync(`${dir}/report.html`) ? [`  report      ${relative('', dir) || '.'}/report.html`] : []),
     `  again       ${reproduce}`,
