@@ -25,7 +25,7 @@ export type Command =
   | { readonly type: 'check-recovery' }
   | { readonly type: 'demand-service' }
   | { readonly type: 'demand-catch-up' }
-  | { readonly type: 'demand-writes'; readonly nodes: readonly NodeId[] }
+  | { readonly type: 'demand-writes'; readonly nodes: readonly NodeId[]; readonly awaitedMs?: Ms }
   | { readonly type: 'clients'; readonly request: ClientRequest | 'end-requests' }
   | { readonly type: 'read-back' }
   | { readonly type: 'begin-read-back' }
@@ -116,8 +116,8 @@ export function* demandCatchUp(): Script {
 }
 
 /** For nodes that were awaited in vain. If they must serve as the faults are, and miss the deadline for that, the script ends here. */
-export function* demandWrites(nodes: readonly NodeId[]): Script {
-  yield { type: 'demand-writes', nodes };
+export function* demandWrites(nodes: readonly NodeId[], awaitedMs?: Ms): Script {
+  yield { type: 'demand-writes', nodes, ...(awaitedMs !== undefined && { awaitedMs }) };
 }
 
 /** `ScenarioClients` explains the requests. */

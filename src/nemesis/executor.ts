@@ -62,7 +62,7 @@ export interface ExecutorOptions {
    */
   judgeRecovery(done: (hasRecovered: boolean) => void, isSilent: boolean): void;
   /** Interrupts the load to probe the nodes that `core` leaves. Calls back with whether the faults may go on. Default: they may. */
-  judgeMajority?(core: CorePlan, isStillOwed: () => boolean, done: (goesOn: boolean) => void): void;
+  judgeMajority?(core: CorePlan, isStillOwed: () => boolean, done: (goesOn: boolean) => void, awaitedMs?: Ms): void;
   readonly clients?: { request(request: ClientRequest): void; endRequests(): void } | undefined;
   /** Whether a node with a known hang may be restarted soon. That ends by itself. Default: no. */
   awaitsKnownHang?(): boolean;
@@ -195,7 +195,7 @@ export class Executor {
       case 'demand-catch-up':
         return yield* this.#demandCatchUp();
       case 'demand-writes':
-        return yield* this.#demandWrites(command.nodes);
+        return yield* this.#demandWrites(command.nodes, command.awaitedMs);
       case 'clients':
         return command.request === 'end-requests' ? this.#options.clients?.endRequests() : this.#options.clients?.request(command.request);
       case 'read-back':
@@ -383,7 +383,7 @@ export class Executor {
     if (!(yield* this.#awaitRecovery(() => behind().length === 0, bound))) this.#stuckNodes = behind();
   }
 
-  *#demandWrites(nodes: readonly NodeId[]): Task {
+  *#demandWrites(nodes: readonly NodeId[], awaitedMs: Ms | undefined): Task {
     const { view, nemesis, judgeMajority, clients } = this.#options;
     const owing = (): CorePlan | undefined => (nemesis.missingVoters().length === 0 ? majorityThatOwes(nodes, view) : undefined);
     if (judgeMajority === undefined || view.plan.phases.majorityWaitMs === undefined || owing() === undefined) return;
@@ -401,6 +401,7 @@ export class Executor {
           if (!goesOn) this.#stuckNodes = [];
           resume();
         },
+        awaitedMs,
       );
   }
 

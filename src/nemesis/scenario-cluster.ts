@@ -61,11 +61,12 @@ export function createScenarioCluster(replicas: Replicas, { call, giveUp, unexpe
 
   /** `awaited`: the nodes that had the whole time of several failovers. */
   function* orGiveUp<Value>(script: Script<Value | undefined>, lack: string, awaited?: readonly NodeId[]): Script<Value> {
+    const fromMs = replicas.view.elapsedMs();
     const value = yield* script;
     if (value) return value;
     giveUp(lack);
     const isJudged = replicas.view.plan.phases.majorityWaitMs !== undefined && replicas.knowsFailoverTime;
-    if (awaited !== undefined && isJudged) yield* demandWrites(own(awaited));
+    if (awaited !== undefined && isJudged) yield* demandWrites(own(awaited), replicas.view.elapsedMs() - fromMs);
     return value as Value;
   }
 

@@ -34,7 +34,13 @@ describe('when every node has crashed', () => {
   });
 
   it('no scenario or goal advises a longer time limit', () => {
-    const aims = { hasFailovers: true, isChecked: true, faults: ['kill', 'pause', 'partition-isolate'], scenarioFaults: ['delay', 'hold'] };
+    const aims = {
+      hasFailovers: true,
+      randomFaults: ['kill', 'pause', 'partition-isolate'],
+      durationMs: 300,
+      overtimeMs: 0,
+      added: [],
+    } as const;
     const { scenarios = [], goals = [] } = runWithHosts({ ...plan, faults: [], aims }, { host: allOnce }).verdict;
     expect(scenarios).toContainEqual(expect.objectContaining({ state: 'no-time', advice: 'Fix the crash first' }));
     expect([...scenarios, ...goals].filter(({ advice }) => advice?.includes('time limit'))).toEqual([]);

@@ -3,7 +3,16 @@
  * of the majority phase. If they miss it, the finding stands whatever they do later.
  */
 import type { Cluster } from '../../cluster/index.ts';
-import { type CorePlan, forAll, formatSeconds, type Plan, type ResolvedSystem, type Span, type Workload } from '../../core/index.ts';
+import {
+  type CorePlan,
+  forAll,
+  formatSeconds,
+  type Ms,
+  type Plan,
+  type ResolvedSystem,
+  type Span,
+  type Workload,
+} from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import { failedWaitFindings, type LivenessEvidence } from './liveness.ts';
@@ -37,8 +46,8 @@ export class JudgedWaits {
     this.#options = options;
   }
 
-  /** `isStillOwed` is asked at the deadline, since a node may crash meanwhile. `done` gets whether the faults may go on. */
-  judge(core: CorePlan, isStillOwed: () => boolean, done: (goesOn: boolean) => void): void {
+  /** `isStillOwed` is asked at the deadline, since a node may crash meanwhile. `done` gets whether the faults may go on. `awaitedMs`: how long the scenario has waited. */
+  judge(core: CorePlan, isStillOwed: () => boolean, done: (goesOn: boolean) => void, awaitedMs?: Ms): void {
     const { plan, cluster, threads, evidence, isLoaded, violationFound } = this.#options;
     const coreMs = plan.phases.majorityWaitMs;
     // One finding is enough, and each further one would cost a whole deadline.
@@ -58,7 +67,7 @@ export class JudgedWaits {
         if (!isLoaded()) return;
         const span = { fromMs, toMs: cluster.clock.now() };
         if (result.state === 'served' && result.afterMs > coreMs) this.#noteSlow(core, span);
-        if (result.state === 'stuck' && isStillOwed() && this.#failsRun({ core, result, span })) return done(false);
+        if (result.state === 'stuck' && isStillOwed() && this.#failsRun({ core, result, span, awaitedMs })) return done(false);
         this.#whenIdle(() => {
           for (const thread of threads) thread.resume();
           done(true);

@@ -42,7 +42,7 @@ import {
 /** What the phases after the load have shown so far. A field is absent if its phase did not begin or did not finish. */
 export interface LivenessEvidence {
   /** A majority that served no write while a scenario kept the nodes of `core` away. */
-  failedWait?: { readonly core: CorePlan; readonly result: MajorityResult; readonly span: Span };
+  failedWait?: { readonly core: CorePlan; readonly result: MajorityResult; readonly span: Span; readonly awaitedMs?: Ms | undefined };
   majority?: WithDivergence<MajorityResult>;
   convergence?: WithDivergence<Convergence | { readonly state: 'unavailable'; readonly why: string }>;
   /** Results of the final reads, for nodes that are up. */
@@ -203,10 +203,16 @@ function describeBypass({ bypassed = [] }: LivenessEvidence): string {
 
 export function failedWaitFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {
   if (evidence.failedWait === undefined) return [];
-  const { core, result, span } = evidence.failedWait;
+  const { core, result, span, awaitedMs } = evidence.failedWait;
   const asPhase = { ...plan, core, phases: { ...plan.phases, coreMs: plan.phases.majorityWaitMs ?? 0 } };
   const findings = majorityFindings({ ...evidence, majority: result }, asPhase, system);
-  return findings.map((finding) => ({ ...finding, evidence: { ...finding.evidence, wait: { ...span } } }));
+  const before =
+    awaitedMs === undefined ? '' : ` Before that deadline began, the scenario had waited ${formatDuration(awaitedMs)} for them.`;
+  return findings.map((finding) => ({
+    ...finding,
+    message: finding.message + before,
+    evidence: { ...finding.evidence, wait: { ...span } },
+  }));
 }
 
 function majorityFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {

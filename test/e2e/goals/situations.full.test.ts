@@ -2,7 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { shrinkRun } from '../../../src/campaign/index.ts';
 import { registry } from '../../../src/scenarios/index.ts';
+import { parsePlan } from '../../../src/suite/index.ts';
 import { GoalSystems } from './test-systems.ts';
 
 const systems = new GoalSystems();
@@ -147,7 +149,17 @@ describe('a connected majority that elects nobody', () => {
     expect(result).toMatchObject({ didNotRecover: true, hasFailedWait: true });
     expect(stdout).toContain('a connected majority served no write in stale-leader-returns');
     expect(stdout).not.toContain('did not recover');
+    expect(verdict.results['liveness']?.findings[0]?.message).toMatch(/the scenario had waited [\d.]+ s for them/);
     expect(code).toBe(1);
+  });
+
+  it('is not made larger by shrink, which says that it has removed nothing', async () => {
+    const { verdict } = await runAlone('stale-leader-returns', '--nodes', '3', ...options);
+    const plan = parsePlan(readFileSync(join(systems.folder, 'results/latest/plan.json'), 'utf8'), 'plan.json');
+    const root = join(systems.folder, 'results');
+    const result = await shrinkRun({ plan, recorded: verdict, root, budgetMs: 1, now: () => 0, interrupted: () => false });
+    const { before, after, isUnchanged, digest } = 'shrunk' in result ? result.shrunk : expect.fail(result.notReproduced);
+    expect({ after, isUnchanged, digest }).toEqual({ after: before, isUnchanged: true, digest: verdict.digest });
   });
 
   it('is not judged in edition 1', async () => {
