@@ -62,14 +62,16 @@ function situationGoals(standings: readonly CaseStanding[], played: 'alone' | 'a
     const situations = standings.flatMap(({ result }) => (result.scenario === name ? (result.situation ?? []) : []));
     const situation = situations.find(({ isSeen }) => isSeen) ?? situations[0];
     if (situation === undefined) return [];
+    const { registration } = standings.find(({ result }) => result.scenario === name)?.of ?? {};
+    const remedy = registration?.adviceOnSituation?.(situation.lack ?? '');
     const text = {
       id: `${name}/situation`,
       what: `in the scenario ${name}, ${situation.what}`,
       test: testOfSituation(name),
       lack: `the steps of ${name} ran, but ${situation.lack}`,
       ...(played === 'alone'
-        ? { advice: `In ${name}, ${situation.lack}. A higher rate or more clients may help`, hasRemedy: true as const }
-        : { advice: `Raise the rate or the number of clients, or repeat it with --scenario ${name}` }),
+        ? { advice: `In ${name}, ${situation.lack}. ${remedy ?? 'A higher rate or more clients may help'}`, hasRemedy: true as const }
+        : { advice: remedy ?? `Raise the rate or the number of clients, or repeat it with --scenario ${name}` }),
       required: false,
       isShared: true,
     } as const;

@@ -57,6 +57,8 @@ export interface Registration extends Conditions {
    * Default for failovers and databases: `even`, which includes the first.
    */
   readonly snapshots?: 'even' | 'odd' | 'always' | 'never';
+  /** The remedy if its situation was not seen for this reason. Undefined if more load may help. */
+  adviceOnSituation?(lack: string): string | undefined;
   /** It ends a run, because a later election would repair a follower that it leaves behind. */
   readonly isClosing?: true;
   /** A run of this scenario alone has it once at each place, because a second time would show nothing more. */

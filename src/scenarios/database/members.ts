@@ -68,6 +68,15 @@ export const changeInPartition: FullScenario<FaultPlace> = {
   },
 };
 
+const NO_NEW_VOTERS = 'never reported `voters` without';
+
+/** No load makes a leader report a change that it shows only after the commit. */
+export function adviceOnVoters(lack: string): string | undefined {
+  return lack.includes(NO_NEW_VOTERS)
+    ? 'Let `readStatus` return the `voters` of a change that the node has begun, before it is committed'
+    : undefined;
+}
+
 interface Change {
   readonly kind: string;
   readonly isPartitionFirst: boolean;
@@ -87,7 +96,7 @@ function* removeInPartition({ kind, isPartitionFirst, cluster, context }: Change
   const begun = unless(() => {
     hasBegun ||= context.view.replicas.votersOf(leader)?.includes(node) === false;
     return hasBegun;
-  }, `${leader} never reported \`voters\` without ${node}`);
+  }, `${leader} ${NO_NEW_VOTERS} ${node}`);
   if (!isPartitionFirst) yield* cluster.rest(0, 0.6);
   const cut = earlyCut ?? (yield* cluster.partition(minority));
   const writeCount = situation.counter('writes', [leader]);
