@@ -198,10 +198,10 @@ describe('the states of the nodes', () => {
 
   it('name both roles of a node whose role has changed between two polls', () => {
     expect(told(polls([990, 'n1', 'leader', 3], [1800, 'n2', 'follower', 3], [2010, 'n2', 'leader', 4]))?.[1]).toBe(
-      'n1 considered itself the leader of term 3 (polled 1,010 ms earlier), and n2 was changing from a follower in term 3 (polled 200 ms earlier) to the leader of term 4 (polled 10 ms later)',
+      'n1 considered itself the leader of term 3 with commit index 0 (polled 1,010 ms earlier), and the role of n2 was uncertain: a follower in term 3 with commit index 0 (polled 200 ms earlier), then the leader of term 4 with commit index 0 (polled 10 ms later)',
     );
     expect(told(polls([1990, 'n2', 'leader', 2], [2300, 'n2', 'follower', 3]))).toEqual([
-      'n2 was changing from the leader of term 2 (polled 10 ms earlier) to a follower in term 3 (polled 300 ms later)',
+      'the role of n2 was uncertain: the leader of term 2 with commit index 0 (polled 10 ms earlier), then a follower in term 3 with commit index 0 (polled 300 ms later)',
     ]);
   });
 

@@ -187,7 +187,7 @@ function describeNode(state: NodeState, latest: NodeState | undefined, epochName
   const { node, leads, otherPoll } = state;
   if (otherPoll !== undefined) {
     const polls = [state, otherPoll].sort((a, b) => (a.polledAfterMs ?? 0) - (b.polledAfterMs ?? 0));
-    return `${node} was changing from ${polls.map((poll) => describeRole(poll, epochName)).join(' to ')}`;
+    return `the role of ${node} was uncertain: ${polls.map((poll) => describeRole(poll, epochName)).join(', then ')}`;
   }
   const claim = latest === undefined ? 'considered itself' : 'still considered itself';
   return `${node} ${!leads || state === latest ? 'was' : claim} ${describeRole(state, epochName)}`;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Host, Plan, SimulatedLaunch } from '../../core/index.ts';
+import { type Host, isMet, type Plan, type SimulatedLaunch } from '../../core/index.ts';
 import { stoppedOnViolation } from '../record/load-watch.ts';
 import type { SimulatedRun } from '../simulated-run.ts';
 import { phasesOf, simulatedPlan } from '../test-simulated.ts';
@@ -43,7 +43,7 @@ describe('when every node has crashed', () => {
     } as const;
     const { scenarios = [], goals = [] } = runWithHosts({ ...plan, faults: [], aims }, { host: allOnce }).verdict;
     expect(scenarios).toContainEqual(expect.objectContaining({ state: 'no-time', advice: 'Fix the crash first' }));
-    expect([...scenarios, ...goals].filter(({ advice }) => advice?.includes('time limit'))).toEqual([]);
+    expect([...scenarios, ...goals.filter((goal) => !isMet(goal))].filter(({ advice }) => advice?.includes('time limit'))).toEqual([]);
   });
 
   it('edition 1 goes on', () => {

@@ -173,7 +173,7 @@ describe('the liveness result', () => {
   it('names the values that differ if the system does not describe its statuses', () => {
     const { describeStatus: _status, describeApart: _apart, ...plain } = raft;
     expect(livenessOf({ convergence: apart }, plan, resolved(plain)).findings[0]?.message).toBe(
-      'With every fault ended and every node running, the nodes did not converge within 2.0 s of virtual time (`convergence`): node is "n1" on n1, "n2" on n2; role is "follower" on n1, "leader" on n2; appliedIndex is 0 on n1, 82 on n2.',
+      'With every fault ended and every node running, the nodes did not converge within 2.0 s of virtual time (`convergence`): appliedIndex is 0 on n1, 82 on n2.',
     );
     expect(livenessOf({ convergence: apart }, { ...plan, world: 'local' }, resolved(plain)).findings[0]?.message).toContain(
       'within 2 s (`convergence`): ',

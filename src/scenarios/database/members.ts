@@ -70,10 +70,10 @@ export const changeInPartition: FullScenario<FaultPlace> = {
 
 const NO_NEW_VOTERS = 'never reported `voters` without';
 
-/** No load makes a leader report a change that it shows only after the commit. */
+/** The leader shows a change only after its commit, or had not begun one. More load changes neither. */
 export function adviceOnVoters(lack: string): string | undefined {
   return lack.includes(NO_NEW_VOTERS)
-    ? 'Let `readStatus` return the `voters` of a change that the node has begun, before it is committed'
+    ? 'Let `readStatus` return the new `voters` before they are committed. If it does, raise the time limit for more attempts'
     : undefined;
 }
 

@@ -60,6 +60,11 @@ describe('a pass names the situation that cannot arise', () => {
     expectUnseen(await runAlone(name, '--concurrency', '1', '--rate', '1', '--time-limit', '1s'), name, lack);
   });
 
+  it('and asks for the report of voters, not for more load, if that is missing', async () => {
+    const { stdout } = await runAlone('change-in-partition', '--time-limit', '1s');
+    expect(stdout).toMatch(/never reported `voters` without n\d\. Let `readStatus` return/);
+  });
+
   it('in a command with several scenarios', async () => {
     const options = ['--concurrency', '1', '--rate', '1', '--time-limit', '1s', '--seed', '1'];
     const { code, stdout } = await systems.run('--world', 'simulated', '--scenario', 'deposed-leader,third-leader', ...options);
