@@ -25,7 +25,7 @@ import { asShrunk, makePortable, withLoadCutAt } from './regression-plan.ts';
 import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
 import { withRoleInMajorityPhase, withRoles } from './roles.ts';
 import { searchScenarios } from './scenario-search.ts';
-import { exceeds, limitOf, measurePlanSize, type PlanSize, type SearchEnd } from './search.ts';
+import { exceeds, limitOf, measurePlanSize, type PlanSize, type SearchEnd, timelineOf } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
 import { describeRun, describeShrink, type Election, electionsIn, explainStored } from './story.ts';
@@ -47,6 +47,8 @@ const SUSPECTS_MAX = 4;
 const TOGETHER_MAX = 3;
 /** A scenario that always fails is counted until shrinking has taken this many times as long as the run. */
 const COUNTING_FACTOR = 3;
+/** So often the time limit of a scenario is halved if its run is larger than the given one. */
+const HALVINGS_MAX = 3;
 /** The violation may come later in another run than in one that it stopped. */
 const STOPPED_LOAD_FACTOR = 2;
 
@@ -103,14 +105,24 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
 
   const plans = scenarioPlans(withRoleInMajorityPhase(led), evidenceIn(first.verdict, classes), system, limit.loadMs);
   const countUntilMs = beganAtMs + COUNTING_FACTOR * first.verdict.durationMs;
-  const ofScenarios = await searchScenarios({
-    ...common,
-    missed: () => report(start),
-    plans,
-    loadMaxMs: limit.loadMs,
-    countUntilMs,
-    isLate: ({ verdict }) => isLate(classes, verdict),
-  });
+  const search = (among: readonly Plan[], loadMaxMs: number): Promise<Candidate<StoredFailure> | undefined> =>
+    searchScenarios({
+      ...common,
+      missed: () => report(start),
+      plans: among,
+      loadMaxMs,
+      countUntilMs,
+      isLate: ({ verdict }) => isLate(classes, verdict),
+    });
+  let ofScenarios = await search(plans, limit.loadMs);
+  // Repeats of one scenario may add up to more faults or operations than the whole run had.
+  for (let count = 0; count < HALVINGS_MAX && ofScenarios !== undefined && isLarger(ofScenarios); count += 1) {
+    const { plan: tooLong, run: longRun } = ofScenarios;
+    const safetyMs = Math.ceil(Math.min(tooLong.phases.safetyMs, timelineOf(longRun.history).lastCompletedMs) / 2) || 1;
+    const shorter = await search([withPhases(tooLong, { safetyMs })], safetyMs);
+    if (shorter === undefined) break;
+    ofScenarios = shorter;
+  }
   const alone = ofScenarios !== undefined && isLarger(ofScenarios) ? undefined : ofScenarios;
   // A run of one scenario that fails dependably is the best test already.
   const isDependable = ofScenarios !== undefined && ofScenarios.fails.count > missesOf(ofScenarios);

@@ -126,8 +126,9 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   const keepIfSmaller = async (plan: Plan, ofSearch: Pick<ShrunkRun, 'end' | 'trials'>): Promise<ShrinkResult> => {
     const run = asFailed(await simulate(resolvePlan(plan, systems)), failure);
     const size = run && measurePlanSize(run.plan, run.history, run.finding);
-    // Fixed steps of the same size may have fewer clients or keys. Scenarios of the same size have nothing less.
-    const isSmaller = size !== undefined && !exceeds(limit, size, plan) && (plan.aims === undefined || hasMore(before, size));
+    // With the same counts, fixed steps may have fewer clients or keys, and scenarios fewer places or a shorter time limit.
+    const isEdited = plan.aims === undefined || start.source !== original || plan.phases.safetyMs < options.plan.phases.safetyMs;
+    const isSmaller = size !== undefined && !exceeds(limit, size, plan) && isEdited;
     if (isSmaller) return { shrunk: { before, ...ofSearch, ...(await keep(plan, kept)) } };
     // Scenarios repeat their run only with its own time limit and the end of its load.
     const [given, loadEnd] = first.plan.aims === undefined ? [first.plan] : [options.plan, recorded?.loadEnd];

@@ -123,7 +123,7 @@ function describeRate({ count, of }: FailureRate): string {
 }
 
 /** The description of the shrunk run, the size of the original run, and the path of the report. */
-function describeShrunk({ before, story, trials, end, dir, fails, isUnchanged, reproduce }: ShrunkRun): string {
+function describeShrunk({ before, after, story, trials, end, dir, fails, isUnchanged, reproduce }: ShrunkRun): string {
   const ends: Readonly<Record<ShrunkRun['end'], string>> = {
     minimal: 'nothing else can be removed',
     budget: `${fails === undefined ? 'the time limit was reached' : 'the search has used its share of the time limit'}; a longer --budget may find a smaller plan`,
@@ -135,7 +135,9 @@ function describeShrunk({ before, story, trials, end, dir, fails, isUnchanged, r
   };
   const unchanged = 'nothing could be removed, so this is the plan that was given';
   const wasCutShort = end === 'budget' || end === 'interrupted';
-  const ending = isUnchanged === true ? [unchanged, ...(wasCutShort ? [ends[end]] : [])].join('; ') : ends[end];
+  const hasSameCounts = end === 'scenarios' && describeSize(after) === describeSize(before);
+  const ofSearch = hasSameCounts ? `no operation or fault could be removed; ${ends[end]}` : ends[end];
+  const ending = isUnchanged === true ? [unchanged, ...(wasCutShort ? [ends[end]] : [])].join('; ') : ofSearch;
   return [
     story,
     '',

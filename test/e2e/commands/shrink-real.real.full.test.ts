@@ -91,6 +91,8 @@ it('keeps a scenario at its place if that fails alone', async () => {
   const { code, stdout, stderr } = await runBuilt(folder.path, 'shrink', 'alone/latest', '--results', 'alone');
   expect(code, stderr).toBe(0);
   expect(stdout).toContain('Scenario reboot at kill');
+  const [after = [], before = []] = [...stdout.matchAll(/(\d+) operations, (\d+) fault/g)].map((counts) => counts.slice(1).map(Number));
+  expect(after.map((count, i) => count <= (before[i] ?? 0))).toEqual([true, true]);
   expect(stdout).toMatch(/fails in (\d+) of \1 runs/);
   const { aims } = JSON.parse(readFileSync(at('alone', 'latest', 'plan.json'), 'utf8'));
   expect(aims.turns).toEqual([{ name: 'reboot', place: 'kill' }]);

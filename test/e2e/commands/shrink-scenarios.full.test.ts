@@ -56,7 +56,7 @@ it('keeps the scenario, and its plan fails again', async () => {
   const { code, stdout, stderr } = await runCli(project.path, 'shrink', 'results/latest', '--budget', '1h');
   expect(code, stderr).toBe(0);
   expect(stdout).toContain('Scenario checked-reboot');
-  expect(stdout).toContain('the plan keeps its scenarios');
+  expect(stdout).toContain('no operation or fault could be removed; the plan keeps its scenarios');
   const { aims } = JSON.parse(readFileSync(join(project.path, 'results', 'latest', 'plan.json'), 'utf8'));
   expect(aims.turns).toEqual([{ name: 'checked-reboot', place: 'list' }]);
   expect((await runCli(project.path, 'run', 'results/latest/plan.json')).code).toBe(1);

@@ -158,13 +158,17 @@ describe('a connected majority that elects nobody', () => {
     expect(code).toBe(1);
   });
 
-  it('is not made larger by shrink, which says that it has removed nothing', async () => {
+  it('is not made larger by shrink, and a plan from which nothing is removed comes back as it was', async () => {
     const { verdict } = await runAlone('stale-leader-returns', '--nodes', '3', ...options);
     const plan = parsePlan(readFileSync(join(systems.folder, 'results/latest/plan.json'), 'utf8'), 'plan.json');
     const root = join(systems.folder, 'results');
-    const result = await shrinkRun({ plan, recorded: verdict, root, budgetMs: 1, now: () => 0, interrupted: () => false });
-    const { before, after, isUnchanged, digest } = 'shrunk' in result ? result.shrunk : expect.fail(result.notReproduced);
-    expect({ after, isUnchanged, digest }).toEqual({ after: before, isUnchanged: true, digest: verdict.digest });
+    const shrink = async (isInterrupted: boolean) => {
+      const result = await shrinkRun({ plan, recorded: verdict, root, budgetMs: 1, now: () => 0, interrupted: () => isInterrupted });
+      return 'shrunk' in result ? result.shrunk : expect.fail(result.notReproduced);
+    };
+    const { before, after } = await shrink(false);
+    for (const field of ['nodes', 'operations', 'faults'] as const) expect(after[field]).toBeLessThanOrEqual(before[field]);
+    expect(await shrink(true)).toMatchObject({ after: before, isUnchanged: true, digest: verdict.digest });
   });
 
   it('is not judged in edition 1', async () => {
