@@ -70,6 +70,7 @@ import {
   Search,
   type SearchEnd,
   type SearchOptions,
+  type SizeLimit,
   sizeOfTrial,
   type Trial,
   timelineOf,
@@ -124,15 +125,16 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   const kept = { failure, before, source: start.source.verdict, root: options.root, systems };
   const limit = limitOf(before, first.plan, first.history);
   const keepIfSmaller = async (plan: Plan, ofSearch: Pick<ShrunkRun, 'end' | 'trials'>): Promise<ShrinkResult> => {
-    const run = asFailed(await simulate(resolvePlan(plan, systems)), failure);
-    const size = run && measurePlanSize(run.plan, run.history, run.finding);
+    // Scenarios repeat their run only with the end of its load.
+    const loadEnd = first.plan.aims === undefined ? undefined : recorded?.loadEnd;
     // With the same counts, fixed steps may have fewer clients or keys, and scenarios fewer places or a shorter time limit.
-    const isEdited = plan.aims === undefined || start.source !== original || plan.phases.safetyMs < options.plan.phases.safetyMs;
-    const isSmaller = size !== undefined && !exceeds(limit, size, plan) && isEdited;
-    if (isSmaller) return { shrunk: { before, ...ofSearch, ...(await keep(plan, kept)) } };
-    // Scenarios repeat their run only with its own time limit and the end of its load.
-    const [given, loadEnd] = first.plan.aims === undefined ? [first.plan] : [options.plan, recorded?.loadEnd];
-    const unchanged = await keep(given, { ...kept, source: original.verdict, loadEnd, isUnchanged: true });
+    const isEdited = plan.aims === undefined || start.source.plan !== original.plan || loadEnd !== undefined;
+    if (isEdited && (await failsWithin(limit, plan, kept))) return { shrunk: { before, ...ofSearch, ...(await keep(plan, kept)) } };
+    const cut = { ...kept, source: original.verdict, loadEnd };
+    if (loadEnd !== undefined && (await failsWithin(limit, first.plan, cut)))
+      return { shrunk: { before, ...ofSearch, ...(await keep(first.plan, cut)) } };
+    const given = first.plan.aims === undefined ? first.plan : options.plan;
+    const unchanged = await keep(given, { ...cut, isUnchanged: true });
     return { shrunk: { before, ...ofSearch, isUnchanged: true, ...unchanged } };
   };
   if (start.run.plan.aims !== undefined) {
@@ -260,6 +262,11 @@ interface KeepOptions {
   readonly systems: Systems;
   readonly loadEnd?: RunVerdict['loadEnd'];
   readonly isUnchanged?: boolean;
+}
+
+async function failsWithin(limit: SizeLimit, plan: Plan, { failure, systems, loadEnd }: KeepOptions): Promise<boolean> {
+  const run = asFailed(await simulate(resolvePlan(plan, systems), { loadEnd }), failure);
+  return run !== undefined && !exceeds(limit, measurePlanSize(run.plan, run.history, run.finding), plan);
 }
 
 /** Runs the shrunk plan with all of its checkers, twice: the description made from the first run is stored with the second. */

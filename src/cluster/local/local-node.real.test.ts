@@ -161,7 +161,16 @@ describe('a node as a process', () => {
     await vi.waitUntil(() => deaths.length > 0, deadline);
     expect(node.state()).toBe('down');
     const lastLines = Array.from({ length: 32 }, (_, index) => `last words ${index + 9}`);
-    expect(deaths).toEqual([{ node: 'n1', boot: 1, how: 'exit code 7', lastLines, logFile: join(runFolder, 'logs', 'n1.log') }]);
+    expect(deaths).toEqual([
+      {
+        node: 'n1',
+        boot: 1,
+        how: 'exit code 7',
+        lastLines,
+        explanation: { lastLines: lastLines.slice(-12) },
+        logFile: join(runFolder, 'logs', 'n1.log'),
+      },
+    ]);
     expect(existsSync(deaths[0]?.logFile ?? '')).toBe(true);
   });
 
