@@ -33,6 +33,7 @@ import {
   withoutMinOk,
   withoutScriptOvertime,
   withoutSkippedMajorityPhase,
+  withPhases,
   withReadBacks,
 } from './plan-edits.ts';
 import {
@@ -85,6 +86,8 @@ import { evidenceIn, scenariosBehind } from './suspects.ts';
 const TRIAL_CHECKER_BUDGET_MS = 5000;
 /** The rest of the budget is for single faults and operations. */
 const SCENARIOS_SHARE = 0.5;
+/** Scenarios take another course near the time limit, so that of a stopped run is cut only to this multiple of its load. */
+const STOPPED_LOAD_FACTOR = 2;
 
 /**
  * Shrinks a failing run and writes the result as a run of its own, with plan, history and report. A simulated result is run a second time
@@ -123,7 +126,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   const first = asGiven ?? start.run;
   const before = measurePlanSize(first.plan, first.history, first.finding);
   const kept = { failure, before, source: start.source.verdict, root: options.root, systems };
-  const limit = limitOf(before, first.plan, first.history);
+  const limit = limitOf(before, options.plan, first.history);
   const keepIfSmaller = async (plan: Plan, ofSearch: Pick<ShrunkRun, 'end' | 'trials'>): Promise<ShrinkResult> => {
     // Scenarios repeat their run only with the end of its load.
     const loadEnd = first.plan.aims === undefined ? undefined : recorded?.loadEnd;
@@ -131,8 +134,9 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
     const isEdited = plan.aims === undefined || start.source.plan !== original.plan || loadEnd !== undefined;
     if (isEdited && (await failsWithin(limit, plan, kept))) return { shrunk: { before, ...ofSearch, ...(await keep(plan, kept)) } };
     const cut = { ...kept, source: original.verdict, loadEnd };
-    if (loadEnd !== undefined && (await failsWithin(limit, first.plan, cut)))
-      return { shrunk: { before, ...ofSearch, ...(await keep(first.plan, cut)) } };
+    const shorter = withPhases(first.plan, { safetyMs: STOPPED_LOAD_FACTOR * first.plan.phases.safetyMs });
+    if (loadEnd !== undefined && (await failsWithin(limit, shorter, cut)))
+      return { shrunk: { before, ...ofSearch, ...(await keep(shorter, cut)) } };
     const given = first.plan.aims === undefined ? first.plan : options.plan;
     const unchanged = await keep(given, { ...cut, isUnchanged: true });
     return { shrunk: { before, ...ofSearch, isUnchanged: true, ...unchanged } };
@@ -279,7 +283,7 @@ async function keep(
   const observations: NodeObservation[] = [];
   const first = await simulate(expansion, { loadEnd, onObservation: (observation) => observations.push(observation) });
   const finding = firstFindingInClass(failure, first.verdict.results);
-  const after = finding === undefined ? before : measurePlanSize(first.plan, first.history, finding);
+  const after = finding === undefined || isUnchanged ? before : measurePlanSize(first.plan, first.history, finding);
   const elections = electionsIn(observations, leadingEpochName(expansion.system));
   const steps = finding === undefined ? [] : describeRun({ ...first, finding, elections, scenarios: scenariosBehind(first.plan, source) });
   const note = [...steps, isUnchanged ? 'Shrinking removed nothing.' : `Shrunk from ${describeSize(before)}.`].join('\n');

@@ -55,6 +55,8 @@ describe('--stop-on-violation', () => {
     expect(shrunk.code).toBe(0);
     const plan = JSON.parse(readFileSync(join(JSON.parse(shrunk.stdout).dir, 'plan.json'), 'utf8'));
     expect(plan.phases.safetyMs).toBeLessThan(60_000);
+    const { before, after } = JSON.parse(shrunk.stdout);
+    for (const field of ['nodes', 'operations', 'faults']) expect(after[field]).toBeLessThanOrEqual(before[field]);
   });
 
   it('changes nothing in a run without a violation', async () => {
