@@ -222,6 +222,8 @@ export interface NodeState {
   readonly committed?: number;
   /** If the values come from a polled status: how long after the moment it arrived. Negative for an earlier one. */
   readonly polledAfterMs?: Ms;
+  /** The poll on the other side of the moment, if it shows another role. The role at the moment is then not known. */
+  readonly otherPoll?: Omit<NodeState, 'node' | 'otherPoll'>;
 }
 
 /** What usually causes a violation, and what usually fixes it, each in a sentence or two. */
@@ -281,6 +283,8 @@ export interface CheckerResult {
   readonly verdict: Verdict;
   /** The reason for `unknown`, or the meaning of `invalid` in one sentence. */
   readonly reason?: string;
+  /** The parts of the `reason` for `unknown`, if it is a list. A reason may quote any text, so the joined one cannot be split. */
+  readonly reasons?: readonly string[];
   readonly findings: readonly Finding[];
   /** With `invalid`: why the verdict would be `unknown` without the findings. If they are all known, the run is then inconclusive. */
   readonly undecided?: string;

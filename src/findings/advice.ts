@@ -7,7 +7,7 @@ import { overlap } from './dating.ts';
 import { nameOfAnomaly } from './headline.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { transactionsOf } from './kinds/transactions.ts';
-import { latestLeader } from './node-states.ts';
+import { latestLeader, mayHaveLed } from './node-states.ts';
 
 /** The advice of the finding itself, or else that of its anomaly. Undefined for a kind whose causes have too little in common. */
 export function adviceFor(finding: Pick<Finding, 'rule' | 'evidence' | 'about' | 'harm'>): Advice | undefined {
@@ -15,6 +15,8 @@ export function adviceFor(finding: Pick<Finding, 'rule' | 'evidence' | 'about' |
   if (wrongAnswerOf(finding)?.otherKey !== undefined) return crossedKeys;
   // The name of an anomaly of transactions ends with Adya's: `write skew (G2-item)`.
   const anomaly = nameOfAnomaly(finding)?.replace(/ \(.*\)$/, '') ?? '';
+  // A transaction may have been rolled back as reported, and only its isolation failed.
+  if (anomaly === 'aborted read' && transactionsOf(finding) !== undefined) return undefined;
   const isolation = ofIsolation.get(anomaly);
   if (isolation === undefined) return byAnomaly.get(anomaly);
   const { level } = transactionsOf(finding) ?? {};
@@ -44,8 +46,11 @@ function fittingAdvice(finding: Finding, faults: readonly FaultReport[]): Advice
 
   const reader = answer.nodes.find(({ node }) => node === answer.node);
   // A follower has passed the write on, but a leader acknowledges it itself, even one that has been replaced.
-  const writer = write.nodes.find(({ node, leads }) => leads && node === write.node) ?? latestLeader(write.nodes);
+  const acknowledger = write.nodes.find(({ node, leads }) => leads && node === write.node);
+  const writer = acknowledger ?? latestLeader(write.nodes);
   if (reader?.leads !== true || writer === undefined) return undefined;
+  // A role that has changed between two polls is not known.
+  if ([reader, ...(acknowledger === undefined ? write.nodes : [acknowledger])].some(mayHaveLed)) return undefined;
   if (reader.node === writer.node && reader.epoch === writer.epoch) return kind === 'stale-read' ? readBeforeApplied : undefined;
   if (reader.epoch === undefined || writer.epoch === undefined) return undefined;
   if (reader.epoch < writer.epoch) return readAtOldLeader;
@@ -87,6 +92,11 @@ const lostWrite: Advice = {
   fix: 'Acknowledge a write only when a majority has synced it, and let only an up-to-date node take over.',
 };
 
+const failedButCommitted: Advice = {
+  cause: 'A timeout or a broken connection was reported as a failure, although the write may have been committed.',
+  fix: 'Report such an outcome as unknown, over HTTP with a status 5xx.',
+};
+
 const byAnomaly: ReadonlyMap<string, Advice> = new Map(
   Object.entries({
     'duplicate write': duplicate,
@@ -101,10 +111,8 @@ const byAnomaly: ReadonlyMap<string, Advice> = new Map(
       cause: 'A node that did not have the write answered: it was behind, or the write was acknowledged too early.',
       fix: 'Acknowledge a write only when a majority has synced it, and confirm each read with a majority.',
     },
-    'aborted write': {
-      cause: 'A timeout or a broken connection was reported as a failure, although the write may have been committed.',
-      fix: 'Report such an outcome as unknown, over HTTP with a status 5xx.',
-    },
+    'aborted write': failedButCommitted,
+    'aborted read': failedButCommitted,
   }),
 );
 

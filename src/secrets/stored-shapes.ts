@@ -275,7 +275,15 @@ const operations: FieldsOf<OperationsEvidence> = {
   conclusion: 'data',
 };
 
-const failedNode: FieldsOf<FailedNode> = { node: 'own', what: 'data', why: 'data', lastLines: 'data', logFile: 'word', expected: 'data' };
+const failedNode: FieldsOf<FailedNode> = {
+  node: 'own',
+  what: 'data',
+  why: 'data',
+  logged: 'data',
+  lastLines: 'data',
+  logFile: 'word',
+  expected: 'data',
+};
 const crash: FieldsOf<CrashEvidence & FailedNode> = { ...failedNode, type: 'own', event: 'own', dependents: 'own', isTolerated: 'own' };
 const stuck: FieldsOf<StuckEvidence> = { type: 'own', waitedFor: 'own', states: 'data' };
 const logs: FieldsOf<LogsEvidence> = {
@@ -342,7 +350,15 @@ export const findingShape: Shape = {
     atMs: 'own',
     node: 'data',
     committedAtCall: 'own',
-    nodes: { node: 'data', role: 'data', leads: 'own', epoch: 'own', committed: 'own', polledAfterMs: 'own' },
+    nodes: {
+      node: 'data',
+      role: 'data',
+      leads: 'own',
+      epoch: 'own',
+      committed: 'own',
+      polledAfterMs: 'own',
+      otherPoll: { role: 'data', leads: 'own', epoch: 'own', committed: 'own', polledAfterMs: 'own' },
+    },
   },
   cause: { clause: 'data', faults: 'word' },
   note: 'data',
@@ -361,6 +377,7 @@ const lanes: FieldsOf<LanesData> = {
 const result: Shape = {
   verdict: 'own',
   reason: 'data',
+  reasons: 'data',
   findings: findingShape,
   undecided: 'data',
   counts: 'word',
@@ -487,7 +504,7 @@ export const verdictShape: Shape = {
   systemVersion: 'word',
   images: { reference: 'data', digest: 'word', user: 'data', nodes: 'own' },
   restarts: 'word',
-  checkers: new Named({ verdict: 'own', reason: 'data' }),
+  checkers: new Named({ verdict: 'own', reason: 'data', reasons: 'data' }),
   results: new Named(result),
   leading: {
     checker: 'word',

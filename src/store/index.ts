@@ -18,6 +18,7 @@ export {
   freeCampaignPage,
   hasCampaigns,
   listCampaignPages,
+  listCampaignsWithoutPage,
   newestCampaigns,
   readCampaigns,
   replaceCampaign,

@@ -33,6 +33,7 @@ import {
   withoutMinOk,
   withoutScriptOvertime,
   withoutSkippedMajorityPhase,
+  withPhases,
   withReadBacks,
 } from './plan-edits.ts';
 import {
@@ -62,11 +63,15 @@ import {
 } from './regression-plan.ts';
 import { reduceScenarios } from './scenario-reductions.ts';
 import {
+  exceeds,
+  hasMore,
+  limitOf,
   measurePlanSize,
   type PlanSize,
   Search,
   type SearchEnd,
   type SearchOptions,
+  type SizeLimit,
   sizeOfTrial,
   type Trial,
   timelineOf,
@@ -81,6 +86,8 @@ import { evidenceIn, scenariosBehind } from './suspects.ts';
 const TRIAL_CHECKER_BUDGET_MS = 5000;
 /** The rest of the budget is for single faults and operations. */
 const SCENARIOS_SHARE = 0.5;
+/** Scenarios take another course near the time limit, so that of a stopped run is cut only to this multiple of its load. */
+const STOPPED_LOAD_FACTOR = 2;
 
 /**
  * Shrinks a failing run and writes the result as a run of its own, with plan, history and report. A simulated result is run a second time
@@ -99,25 +106,44 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
 
   const beganAtMs = now();
   let earlierTrials = 0;
+  const asGiven = asFailed(original, failure);
+  const givenSize = asGiven && measurePlanSize(asGiven.plan, asGiven.history, asGiven.finding);
+  // The way to a smaller plan may lead over a larger one.
+  const shown = (size: PlanSize): PlanSize => (givenSize !== undefined && hasMore(size, givenSize) ? givenSize : size);
   const searchOptions = (share: number): SearchOptions => ({
     oracle: oracleFor(original.plan, failure, systems),
     budgetMs: share * budgetMs - (now() - beganAtMs),
     now,
     interrupted,
     progress: ({ trials, plan, trial }) =>
-      progress?.({ trials: earlierTrials + trials, elapsedMs: now() - beganAtMs, size: sizeOfTrial(plan, trial) }),
+      progress?.({ trials: earlierTrials + trials, elapsedMs: now() - beganAtMs, size: shown(sizeOfTrial(plan, trial)) }),
   });
   const { runs, trials } = await withFewerScenarios(original, failure, systems, searchOptions(SCENARIOS_SHARE));
   earlierTrials = trials;
   const start = await chooseStart(runs, failure, systems);
   if (start === undefined) return { notReproduced: describeMiss(original.plan, failure, original.verdict) };
 
-  const first = asFailed(original, failure) ?? start.run;
+  const first = asGiven ?? start.run;
   const before = measurePlanSize(first.plan, first.history, first.finding);
   const kept = { failure, before, source: start.source.verdict, root: options.root, systems };
+  const limit = limitOf(before, options.plan, first.history);
+  const keepIfSmaller = async (plan: Plan, ofSearch: Pick<ShrunkRun, 'end' | 'trials'>): Promise<ShrinkResult> => {
+    // Scenarios repeat their run only with the end of its load.
+    const loadEnd = first.plan.aims === undefined ? undefined : recorded?.loadEnd;
+    // With the same counts, fixed steps may have fewer clients or keys, and scenarios fewer places or a shorter time limit.
+    const isEdited = plan.aims === undefined || start.source.plan !== original.plan || loadEnd !== undefined;
+    if (isEdited && (await failsWithin(limit, plan, kept))) return { shrunk: { before, ...ofSearch, ...(await keep(plan, kept)) } };
+    const cut = { ...kept, source: original.verdict, loadEnd };
+    const shorter = withPhases(first.plan, { safetyMs: STOPPED_LOAD_FACTOR * first.plan.phases.safetyMs });
+    if (loadEnd !== undefined && (await failsWithin(limit, shorter, cut)))
+      return { shrunk: { before, ...ofSearch, ...(await keep(shorter, cut)) } };
+    const given = first.plan.aims === undefined ? first.plan : options.plan;
+    const unchanged = await keep(given, { ...cut, isUnchanged: true });
+    return { shrunk: { before, ...ofSearch, isUnchanged: true, ...unchanged } };
+  };
   if (start.run.plan.aims !== undefined) {
     const plan = await firstThatFails([asShrunk(start.run.plan)], failure, systems);
-    return { shrunk: { before, end: 'scenarios', trials, ...(await keep(plan ?? start.run.plan, kept)) } };
+    return keepIfSmaller(plan ?? start.run.plan, { end: 'scenarios', trials });
   }
   const shrunk = await shrinkPlan({
     ...searchOptions(1),
@@ -127,7 +153,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
     settings: drawnSettings(system),
   });
   const regression = await regressionPlanOf(shrunk.plan, expansion, failure, systems);
-  return { shrunk: { before, end: shrunk.end, trials: trials + shrunk.trials, ...(await keep(regression, kept)) } };
+  return keepIfSmaller(regression, { end: shrunk.end, trials: trials + shrunk.trials });
 }
 
 /** If the load was ended early, the result has a plan of that length, so that no trial takes the hours that the run did not. */
@@ -238,23 +264,30 @@ interface KeepOptions {
   readonly source: RunVerdict;
   readonly root: string;
   readonly systems: Systems;
+  readonly loadEnd?: RunVerdict['loadEnd'];
+  readonly isUnchanged?: boolean;
+}
+
+async function failsWithin(limit: SizeLimit, plan: Plan, { failure, systems, loadEnd }: KeepOptions): Promise<boolean> {
+  const run = asFailed(await simulate(resolvePlan(plan, systems), { loadEnd }), failure);
+  return run !== undefined && !exceeds(limit, measurePlanSize(run.plan, run.history, run.finding), plan);
 }
 
 /** Runs the shrunk plan with all of its checkers, twice: the description made from the first run is stored with the second. */
 async function keep(
   shrunk: Plan,
-  { failure, before, source, root, systems }: KeepOptions,
+  { failure, before, source, root, systems, loadEnd, isUnchanged = false }: KeepOptions,
 ): Promise<Pick<ShrunkRun, 'after' | 'dir' | 'digest' | 'story' | 'reproduce'>> {
   const plan: Plan = { ...shrunk, name: shrunkName(shrunk.name), build: buildId() };
   const expansion = resolvePlan(plan, systems);
   const observations: NodeObservation[] = [];
-  const first = await simulate(expansion, { onObservation: (observation) => observations.push(observation) });
+  const first = await simulate(expansion, { loadEnd, onObservation: (observation) => observations.push(observation) });
   const finding = firstFindingInClass(failure, first.verdict.results);
-  const after = finding === undefined ? before : measurePlanSize(first.plan, first.history, finding);
+  const after = finding === undefined || isUnchanged ? before : measurePlanSize(first.plan, first.history, finding);
   const elections = electionsIn(observations, leadingEpochName(expansion.system));
   const steps = finding === undefined ? [] : describeRun({ ...first, finding, elections, scenarios: scenariosBehind(first.plan, source) });
-  const note = [...steps, `Shrunk from ${describeSize(before)}.`].join('\n');
-  const { verdict } = await simulate(expansion, { root, note });
+  const note = [...steps, isUnchanged ? 'Shrinking removed nothing.' : `Shrunk from ${describeSize(before)}.`].join('\n');
+  const { verdict } = await simulate(expansion, { loadEnd, root, note });
   const { dir, digest, reproduce } = verdict;
   if (verdict.outcome === 'broken' || dir === undefined || digest === undefined)
     throw new FaultlineError(verdict.code ?? 'harness-failed', verdict.reason ?? 'the shrunk run was not written');

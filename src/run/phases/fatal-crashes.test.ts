@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Host, Plan, SimulatedLaunch } from '../../core/index.ts';
+import { type Host, isMet, type Plan, type SimulatedLaunch } from '../../core/index.ts';
 import { stoppedOnViolation } from '../record/load-watch.ts';
 import type { SimulatedRun } from '../simulated-run.ts';
 import { phasesOf, simulatedPlan } from '../test-simulated.ts';
@@ -31,6 +31,19 @@ describe('when every node has crashed', () => {
     expect(run.verdict.note).toContain('the load ended early: every node had crashed');
     expect(phasesOf(run.history)).toContain('final-reads');
     expect(run.verdict.results['liveness']?.verdict).toBe('valid');
+  });
+
+  it('no scenario or goal advises a longer time limit', () => {
+    const aims = {
+      hasFailovers: true,
+      randomFaults: ['kill', 'pause', 'partition-isolate'],
+      durationMs: 300,
+      overtimeMs: 0,
+      added: [],
+    } as const;
+    const { scenarios = [], goals = [] } = runWithHosts({ ...plan, faults: [], aims }, { host: allOnce }).verdict;
+    expect(scenarios).toContainEqual(expect.objectContaining({ state: 'no-time', advice: 'Fix the crash first' }));
+    expect([...scenarios, ...goals.filter((goal) => !isMet(goal))].filter(({ advice }) => advice?.includes('time limit'))).toEqual([]);
   });
 
   it('edition 1 goes on', () => {

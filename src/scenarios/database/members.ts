@@ -68,6 +68,15 @@ export const changeInPartition: FullScenario<FaultPlace> = {
   },
 };
 
+const NO_NEW_VOTERS = 'never reported `voters` without';
+
+/** The leader shows a change only after its commit, or had not begun one. More load changes neither. */
+export function adviceOnVoters(lack: string): string | undefined {
+  return lack.includes(NO_NEW_VOTERS)
+    ? 'Let `readStatus` return the new `voters` before they are committed. If it does, raise the time limit for more attempts'
+    : undefined;
+}
+
 interface Change {
   readonly kind: string;
   readonly isPartitionFirst: boolean;
@@ -87,7 +96,7 @@ function* removeInPartition({ kind, isPartitionFirst, cluster, context }: Change
   const begun = unless(() => {
     hasBegun ||= context.view.replicas.votersOf(leader)?.includes(node) === false;
     return hasBegun;
-  }, `${leader} never reported \`voters\` without ${node}`);
+  }, `${leader} ${NO_NEW_VOTERS} ${node}`);
   if (!isPartitionFirst) yield* cluster.rest(0, 0.6);
   const cut = earlyCut ?? (yield* cluster.partition(minority));
   const writeCount = situation.counter('writes', [leader]);

@@ -2,7 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { shrinkRun } from '../../../src/campaign/index.ts';
 import { registry } from '../../../src/scenarios/index.ts';
+import { parsePlan } from '../../../src/suite/index.ts';
 import { GoalSystems } from './test-systems.ts';
 
 const systems = new GoalSystems();
@@ -56,6 +58,11 @@ describe('a pass names the situation that cannot arise', () => {
     ['outdated-snapshot', /fewer than 30 writes/],
   ])('in %s with one slow client', async (name, lack) => {
     expectUnseen(await runAlone(name, '--concurrency', '1', '--rate', '1', '--time-limit', '1s'), name, lack);
+  });
+
+  it('and asks for the report of voters, not for more load, if that is missing', async () => {
+    const { stdout } = await runAlone('change-in-partition', '--time-limit', '1s');
+    expect(stdout).toMatch(/never reported `voters` without n\d\. Let `readStatus` return/);
   });
 
   it('in a command with several scenarios', async () => {
@@ -147,7 +154,21 @@ describe('a connected majority that elects nobody', () => {
     expect(result).toMatchObject({ didNotRecover: true, hasFailedWait: true });
     expect(stdout).toContain('a connected majority served no write in stale-leader-returns');
     expect(stdout).not.toContain('did not recover');
+    expect(verdict.results['liveness']?.findings[0]?.message).toMatch(/the scenario had waited [\d.]+ s for them/);
     expect(code).toBe(1);
+  });
+
+  it('is not made larger by shrink, and a plan from which nothing is removed comes back as it was', async () => {
+    const { verdict } = await runAlone('stale-leader-returns', '--nodes', '3', ...options);
+    const plan = parsePlan(readFileSync(join(systems.folder, 'results/latest/plan.json'), 'utf8'), 'plan.json');
+    const root = join(systems.folder, 'results');
+    const shrink = async (isInterrupted: boolean) => {
+      const result = await shrinkRun({ plan, recorded: verdict, root, budgetMs: 1, now: () => 0, interrupted: () => isInterrupted });
+      return 'shrunk' in result ? result.shrunk : expect.fail(result.notReproduced);
+    };
+    const { before, after } = await shrink(false);
+    for (const field of ['nodes', 'operations', 'faults'] as const) expect(after[field]).toBeLessThanOrEqual(before[field]);
+    expect(await shrink(true)).toMatchObject({ after: before, isUnchanged: true, digest: verdict.digest });
   });
 
   it('is not judged in edition 1', async () => {
