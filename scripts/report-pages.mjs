@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -50,7 +51,7 @@ export async function bundlePage(entry) {
   return { script: textOf('.js'), style: textOf('.css') };
 }
 
-/** The policy lets nothing run or load but this very script and style, whatever the data holds. */
+/** The policy lets nothing run or load but this very script and style, whatever the data holds. The style is packed like the data. */
 function html(script, style, { title, waiting }) {
   const policy = `default-src 'none'; script-src ${cspHashSource(script)}; style-src ${cspHashSource(style)}; base-uri 'none'; form-action 'none'`;
   return `<!doctype html>
@@ -61,12 +62,12 @@ function html(script, style, { title, waiting }) {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>${title}</title>
-<style>${style}</style>
 </head>
 <body>
-<div id="report"><p class="waiting">${waiting}</p></div>
-<noscript><p class="waiting">This report draws itself by a script in this file; no network is used. Please allow scripts for it.</p></noscript>
+<div id="report"><p>${waiting}</p></div>
+<noscript><p>This report draws itself by a script in this file; no network is used. Please allow scripts for it.</p></noscript>
 <template id="data">@@FAULTLINE-DATA@@</template>
+<template id="style">${gzipSync(style).toString('base64')}</template>
 <script>${script}</script>
 </body>
 </html>

@@ -41,7 +41,10 @@ describe('the page', () => {
   });
 
   it('is one file that loads nothing', () => {
-    expect(template).not.toMatch(/<(link|img|iframe)\b|\bsrc=|@import|url\(/);
+    const [, packed = ''] = /<template id="style">(.*)<\/template>/.exec(template) ?? [];
+    const style = gunzipSync(Buffer.from(packed, 'base64')).toString();
+    expect(style).toContain('.waiting{');
+    expect(template + style).not.toMatch(/<(link|img|iframe)\b|\bsrc=|@import|url\(/);
     expect(template).toContain("default-src 'none'");
     expect(template.length).toBeLessThan(220_000);
   });

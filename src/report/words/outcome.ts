@@ -151,21 +151,23 @@ function explainInconclusive(verdict: RunVerdict): OutcomeText {
     const headline = `Outside of what the system promises: ${describeFinding(excused)}`;
     return { headline, lede: [...sentencesOfNote(verdict.note), asSentence(excused.message)].join(' ') };
   }
-  const reasons = Object.entries(verdict.results)
+  const undecided = Object.entries(verdict.results)
     .filter(([, result]) => whyUndecided(result) !== undefined)
     // A run that ended early lacks goals only because of that.
-    .filter(([name]) => name !== 'vacuity' || verdict.reason === undefined)
-    .map(([name, result]) => `${name === 'vacuity' ? '' : `${subjectOfChecker(name)}: `}${whyUndecided(result)}`);
+    .filter(([name]) => name !== 'vacuity' || verdict.reason === undefined);
+  const withSubject = (name: string, why = ''): string => (name === 'vacuity' ? why : `${subjectOfChecker(name)}: ${why}`);
+  const reasons = undecided.map(([name, result]) => withSubject(name, whyUndecided(result)));
+  const [first] = undecided.map(([name, result]) => withSubject(name, result.reasons?.[0] ?? whyUndecided(result)));
   if (verdict.reason !== undefined) reasons.unshift(verdict.reason);
   return {
-    headline: inconclusiveHeadline(reasons[0]),
+    headline: inconclusiveHeadline(verdict.reason ?? first),
     lede: reasons.length === 0 ? 'No checker gave a reason.' : reasons.map(asSentence).join(' '),
   };
 }
 
-/** Has the first sentence or clause of the reason. Each output gives the whole reason below. */
+/** Has the first sentence or clause of the reason, with a quoted text in one piece. Each output gives the whole reason below. */
 export function inconclusiveHeadline(reason = 'not everything could be checked'): string {
-  const [first = ''] = reason.replace(provesNothing, '').split(/[.;] |\.$|\n/);
+  const [first = ''] = /^(?:"[^"\n]*"|(?![.;] |\.$).)*/.exec(reason.replace(provesNothing, '')) ?? [];
   return `${notDecided}${brief(first, HEADLINE_REASON_CHARS_MAX)}`;
 }
 

@@ -8,7 +8,10 @@ export async function startPage<T extends { readonly format: number }>(options: 
   const root = document.getElementById('report');
   if (root === null) return;
   try {
-    const data = options.decode(await readPacked());
+    const style = document.createElement('style');
+    style.textContent = new TextDecoder().decode(await readPacked('style'));
+    document.head.append(style);
+    const data = options.decode(await readPacked('data'));
     if (data.format !== 1) throw new Error(`its data has format ${String(data.format)}, this page reads 1`);
     root.textContent = '';
     options.show(data, root);
@@ -26,10 +29,10 @@ function unfold(): void {
     details.setAttribute('open', '');
 }
 
-/** Decodes the data embedded in the page (Base64, gzip) and removes its text from the document. */
-async function readPacked(): Promise<Uint8Array> {
-  const element = document.getElementById('data');
-  if (!(element instanceof HTMLTemplateElement)) throw new Error('the data is missing');
+/** Decodes a part that is embedded in the page (Base64, gzip) and removes its text from the document. */
+async function readPacked(id: 'data' | 'style'): Promise<Uint8Array> {
+  const element = document.getElementById(id);
+  if (!(element instanceof HTMLTemplateElement)) throw new Error(`the ${id} is missing`);
   if (typeof DecompressionStream === 'undefined')
     throw new Error('this browser has no DecompressionStream (Chrome 80, Firefox 113, Safari 16.4 or newer is needed)');
   const packed = decodeBase64((element.content.textContent ?? '').trim());
