@@ -23,6 +23,8 @@ export interface FindingStory extends Explanation {
   readonly harm?: Explanation;
   /** One of each other kind that it may have caused. */
   readonly consequences: readonly Explanation[];
+  /** For a crash: the other nodes that crashed. */
+  readonly otherNodes?: readonly string[];
   /** The last log lines of the nodes that failed. */
   readonly log: readonly string[];
   readonly advice?: Advice;

@@ -114,7 +114,7 @@ function problemSection(problem: Problem): string[] {
   if (related.length > others.length) others.push(`- and ${plural(related.length - others.length, 'more kind')}`);
   return [
     `### ${signs[state]} ${escapeMarkdown(oneLine(state === 'violation' ? story.headline : title))}`,
-    escapeMarkdown(time === undefined ? `In ${seenIn}.` : `Seen ${time}: ${seenIn}.`),
+    escapeMarkdown(time === undefined ? `In ${seenIn}.` : `In ${seenIn}: ${time}.`),
     ...explanationParts(story),
     ...(harm === undefined ? [] : [`**${escapeMarkdown(oneLine(titleOfHarm(harm, story)))}**`, ...explanationParts(harm)]),
     ...(log.length === 0 ? [] : [codeBlock(log.join('\n'))]),
@@ -172,7 +172,11 @@ function scenarioSection({ summary: { runs, violated } }: CampaignDocument): str
 }
 
 function caseOfScenario({ name, outcome, durationMs, downtime, remark = '' }: PlayedScenario): ScenarioCase {
-  return { name, state: statesOfScenarios[outcome], cells: [durationMs ? formatDuration(durationMs) : '', downtime ? formatDowntime(downtime) : '', remark] };
+  return {
+    name,
+    state: statesOfScenarios[outcome],
+    cells: [durationMs ? formatDuration(durationMs) : '', downtime ? formatDowntime(downtime) : '', remark],
+  };
 }
 
 function casesOfRuns(all: readonly RunSummary[]): ScenarioCase[] {

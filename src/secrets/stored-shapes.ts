@@ -478,6 +478,7 @@ const findingStory: FieldsOf<FindingStory> = {
   ...explanation,
   harm: explanation,
   consequences: explanation,
+  otherNodes: 'own',
   log: 'data',
   advice,
 };

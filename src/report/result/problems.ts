@@ -1,7 +1,7 @@
 /** What went wrong in a campaign, each thing once: a finding that stands by itself, or the reason why runs have no result. */
 import { type DistinctFinding, type Explanation, type FindingStory, keyOfClass, type RunSummary } from '../../core/index.ts';
 import { describeWhen, nameScenarios } from '../../findings/index.ts';
-import { type CampaignDocument, describeRepeats, failedNodeLines, nameRun, plural } from '../words/index.ts';
+import { type CampaignDocument, describeRepeats, failedNodeLines, nameRun, plural, readable } from '../words/index.ts';
 import { groupRuns, type RunGroup } from './group-runs.ts';
 import { storyOfSummary } from './stories.ts';
 
@@ -67,11 +67,13 @@ function withoutService({ checker, rule, invariant, anomaly }: DistinctFinding):
   return { checker, rule, ...(invariant !== undefined && { invariant }), ...(anomaly !== undefined && { anomaly }) };
 }
 
-/** `at 5.58 s, in the scenario deposed-leader`. Undefined for a finding without a date. */
-export function describeTime(story: Pick<FindingStory, 'when' | 'scenarios'>): string | undefined {
+/** `at 5.58 s, in the scenario deposed-leader; n2, n3 crashed too`. Undefined for a finding without a date. */
+export function describeTime(story: FindingStory): string | undefined {
   const time = describeWhen(story);
+  if (time === undefined) return undefined;
   const names = nameScenarios(story);
-  return time === undefined || names === undefined ? time : `${time}, in the scenario ${names}`;
+  const others = story.otherNodes === undefined ? '' : `; ${readable(story.otherNodes.join(', '))} crashed too`;
+  return `${time}${names === undefined ? '' : `, in the scenario ${names}`}${others}`;
 }
 
 /** Adds `stories` to the runs that show the campaign's findings. `tell` reads them from the folder of a run, if it can. */

@@ -11,6 +11,7 @@ import {
   leadAsFinding,
   nameOfAnomaly,
   nameScenarios,
+  nodeToBlame,
   type Outline,
   oneOfEachKind,
   outlineFindings,
@@ -50,6 +51,7 @@ export function tellFindings(verdict: RunVerdict, steps: StepsOfFindings = []): 
       headline,
       text: effect === undefined ? own.text : [...own.text, effect],
       ...defined({ advice: adviceFor(first.finding), harm: harm === undefined ? undefined : others.shift() }),
+      ...defined({ otherNodes: otherCrashedNodes(outline) }),
       consequences: others.slice(0, CONSEQUENCES_MAX),
       log: outline === withLog ? logBelow(headline, verdict) : [],
     };
@@ -71,6 +73,13 @@ function explain({ checker, finding }: ReportedFinding, ofPage: readonly Step[],
     steps,
     text: [message, ...describeBeforeDifference(finding), note ?? ''].filter((paragraph) => paragraph !== ''),
   };
+}
+
+function otherCrashedNodes({ first, later }: Outline): string[] | undefined {
+  const nodeOf = ({ finding }: ReportedFinding): string[] => (finding.rule === 'node-died' ? [nodeToBlame(finding) ?? []].flat() : []);
+  const [own] = nodeOf(first);
+  const others = [...new Set(later.flatMap(nodeOf))].filter((node) => node !== own).sort();
+  return own === undefined || others.length === 0 ? undefined : others;
 }
 
 /** A headline that names the harm has no room for the name of the broken rule, so that begins the message. */

@@ -62,7 +62,7 @@ it('suspects only the faults of the module that have met the process that ended'
   const messageWith = (...faults: FaultReport[]) =>
     checkCrashes([{ ...death(2), isStarting: true }], [kill, ...faults], [died(2, 3000)]).findings[0]?.message;
   expect(messageWith(own('backup', 100, 200), own('vacuum', 4000, 4100))).toBe(
-    'Nothing in this run had stopped n1, which had been started 2 times. It ended while it started again after f2 (kill).',
+    'n1 ended while it started again after f2 (kill). Nothing in this run had stopped that process.',
   );
   expect(messageWith(own('backup', 100, 2950))).toContain('but perhaps backup');
 });

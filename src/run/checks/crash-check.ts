@@ -74,15 +74,18 @@ export function checkCrashes(
     const onDisk = described.has(description) ? [] : whatAffectedDisk(node, faults, (died?.time ?? 0) / 1e6);
     described.add(description);
     const diedAtMs = died === undefined ? undefined : died.time / 1e6;
-    const stopped = `${blamed(node, faults, diedAtMs)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
     const stop = death.isStarting === true ? lastStopOf(node, faults, diedAtMs) : undefined;
-    const ofStart = stop === undefined ? [] : [`It ended while it started again after ${stop.id} (${stop.kind}).`];
+    const culprit = blamed(node, faults, diedAtMs);
+    const stopped =
+      stop === undefined
+        ? `${culprit} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`
+        : `${node} ended while it started again after ${stop.id} (${stop.kind}). ${culprit} had stopped that process.`;
     const onLinks = plan === undefined ? [] : whatAffectedLinks(plan, node, faults, (died?.time ?? 0) / 1e6);
     const ofOutage = `It died of an uncaught error ${afterOutage}. An outage excuses only a deliberate exit, unless the service has \`restart: on-failure\`.`;
     return {
       rule: 'node-died',
       about: { title: 'a node crashed', ...(afterOutage !== undefined && { advice: uncaughtAdvice }) },
-      message: [stopped, ...ofStart, ...(afterOutage === undefined ? [] : [ofOutage]), ...onDisk, ...onLinks].join(' '),
+      message: [stopped, ...(afterOutage === undefined ? [] : [ofOutage]), ...onDisk, ...onLinks].join(' '),
       evidence: { type: 'crash', ...failed, ...defined({ event: died?.index, dependents, isTolerated }) } satisfies CrashEvidence,
     };
   });
