@@ -59,5 +59,6 @@ export function isLinkPlace(place: string): boolean {
 
 /** A place for people: `the link from api to db` for a link, and otherwise its name. */
 export function describePlace(place: string): string {
+  if (place === placeOfLink('node', 'node')) return 'a link between nodes';
   return place.replace(/(\S+) > (\S+)/, 'the link from $1 to $2');
 }

@@ -284,7 +284,9 @@ export class ScenarioCase {
       required: false,
       advice: result.advice ?? 'Raise the time limit',
       ...(isOfRun ? { isShared: true as const } : { place }),
-      ...((result.advice === ADVICE_WITHOUT_STATUS || result.state === 'not-selected') && { hasRemedy: true as const }),
+      ...((result.advice === ADVICE_WITHOUT_STATUS || result.state === 'not-selected' || result.state === 'unavailable') && {
+        hasRemedy: true as const,
+      }),
       ...this.#nameIfOfModule(),
     };
     return goal(text, result.state === 'tested' && result.detail);

@@ -86,7 +86,9 @@ export function collectCampaign(document: CampaignDocument, { linkOf }: CollectO
 
 /** Lists the groups with the counts that they have below, and then the findings that no group shows. */
 function buildCampaignOverview(document: CampaignDocument, groups: readonly Problem[]): OverviewRow[] {
-  const shownClasses = new Set(groups.flatMap(({ findings }) => findings.flat().map(keyOfClass)));
+  // Without dates, as in runs of earlier releases, no finding is known to follow from another.
+  const shown = groups.flatMap(({ findings, story }) => (story.when === undefined ? findings.slice(0, 1) : findings).flat());
+  const shownClasses = new Set(shown.map(keyOfClass));
   const rows = overviewRows(overviewOfCampaign(document), (finding) => shownClasses.has(keyOfClass(finding)));
   const violations = groups.filter(({ state }) => state === 'violation');
   if (violations.length < 2) return rows;

@@ -26,9 +26,10 @@ export function gateBlocks(gate: readonly GateResult[], options: TerminalOptions
   const shownMet = options.verbose === true ? met : met.slice(0, isCutShort ? 0 : MET_SHOWN_MAX);
   const width = Math.max(0, ...[...shownWrong, ...shownMet].map((result) => readable(nameLimit(result)).length));
   const lineOf = (result: GateResult): string => limitLine(result, width, colors, document);
+  const hiddenCount = met.length - shownMet.length;
   const counted = [
     ...countIf(isCutShort ? inState('unmeasured').length : 0, 'limit', 'not measured'),
-    ...countIf(met.length - shownMet.length, shownMet.length === 0 ? 'limit' : 'more limit', 'met'),
+    ...countIf(hiddenCount, shownMet.length === 0 ? 'limit' : 'more limit', hiddenCount === 1 ? 'holds' : 'hold'),
     // `merge` itself leaves them to the parts that are missing.
     ...countIf(inState('deferred').length, 'limit', `left to ${document?.rerun === undefined ? '`faultline merge`' : 'the missing parts'}`),
   ];

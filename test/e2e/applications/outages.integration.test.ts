@@ -18,7 +18,7 @@ it('carries out a written schedule with each fault of the scenarios, and starts 
   const file = suite(system({ atStart: 'exit' }), { timeLimit: '8s', nemesis: { schedule } });
   const { code, stdout, stderr } = await cli('run', file, '--world', 'simulated', '--seed', '1');
   expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toContain('faults      6 took effect');
+  expect(stdout).toContain('under 6 faults\n');
   expect(stdout).toMatch(/copier-1 exited with code 1, .* after f5 \(kill\) .* started again/);
 
   const [, paused, resumed] = latest('history.jsonl').split('"id":"f4"');
@@ -82,7 +82,7 @@ describe('silent connections', () => {
 
   it('name the world that they need', async () => {
     const { code, stdout } = await cli('run', '--system', system({}), '--scenario', 'silent-connections', '--world', 'simulated');
-    expect(stdout).toContain(`For silent connections, use ${options}`);
+    expect(stdout).toContain(`try         Use ${options}`);
     expect(code).toBe(2);
   });
 });

@@ -11,9 +11,9 @@ it('a run on an attached cluster has keys of its own, proves its faults, and nam
   expect(code, stdout + stderr).toBe(0);
   const [run] = JSON.parse(stdout).runs;
   expect(run.reproduce).toContain('--attach staging.yaml');
-  expect(stderr).toMatch(/faults +\d+ took effect\n/);
+  expect(stderr).toMatch(/^PASS .* under \d+ faults?\n/m);
   expect(stderr).toMatch(/not tested +exits of nodes/);
-  expect(stderr).not.toMatch(/checked .*crashes/);
+  expect(run.checkers).not.toHaveProperty('crashes');
   expect(downNodes()).toEqual([]);
   expect(adminRequests).toEqual([]);
   expect(data.get('k0')).toBe('foreign');

@@ -21,13 +21,13 @@ const simFaults = (file: string, seeds: string) =>
 // Seed 2 has no recovery to measure, and the load of seed 28 is too small for `minOk`.
 it('keeps its limits in `sim`, and names those that do not fit a seed', async () => {
   const { code, stdout } = await simFaults('faultline.yaml', '1,2,28');
-  expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringContaining('limits hold') });
+  expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringMatching(/(?: {2}✓ .* allowed\n){5}/) });
   expect(stdout.replaceAll(/\s+/g, ' ')).toContain('recovery in 2 seeds, min-ok in 1 seed');
 });
 
 it('keeps all its limits in each seed of `sim --explore random`', async () => {
   const result = await runCli(folder.path, 'sim', 'store/faultline.yaml', '--grep', 'faults', '--jobs', '1', '--explore', 'random');
-  expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('limits hold') });
+  expect(result).toMatchObject({ code: 0, stdout: expect.stringMatching(/(?: {2}✓ .* allowed\n){5}/) });
   expect(result.stdout).not.toContain('what sim drew');
 });
 

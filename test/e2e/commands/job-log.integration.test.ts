@@ -98,7 +98,7 @@ describe.each([
     const summary = log.lines.slice(from);
     expect(from).toBeGreaterThan(0);
     expect(summary[2]).toMatch(/^ {2}.* without asking whether it still led/);
-    expect(summary[3]).toBe('  first seen  jobs-bad seed 1');
+    expect(summary[3]).toBe('  seen in     jobs-bad seed 1');
     expect(summary.filter((line) => command.test(line))).toHaveLength(1);
     expect(summary).toEqual(
       expect.arrayContaining([

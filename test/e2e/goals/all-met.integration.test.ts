@@ -12,8 +12,8 @@ describe('the default run of a cluster', () => {
     const { code, stdout, goal } = await systems.simulate(systems.replicas('none', timing + survivesKills));
     expect(code).toBe(0);
     // Its module promises no failover.
-    expect(stdout).toContain('  not tested  the failover scenarios\n');
-    expect(goal('node > node is broken so that only the reply is lost')?.evidence).toBeDefined();
+    expect(stdout).toContain('  not tested  the failover scenarios. If a majority');
+    expect(goal('a link between nodes is broken so that only the reply is lost')?.evidence).toBeDefined();
     expect(goal('the cluster has a node that is partitioned for longer than a failover')?.evidence).toMatch(/each node/);
   });
 });

@@ -27,8 +27,9 @@ const longPartition = `yield* sleep(8000);
 describe('a scenario of a module', () => {
   it('meets its goal, is listed, and is repeated by the stored plan', async () => {
     const system = withScenario('none', longPartition);
-    const { verdict, stdout } = await systems.simulate(system, ...short);
+    const { verdict, stdout } = await systems.simulate(system, ...short, '--verbose');
     expect(verdict.outcome).toBe('pass');
+    expect(stdout).toMatch(/^✓ lonely +8\.0 s {2}downtime /);
     expect(verdict.goals).toContainEqual(expect.objectContaining({ id: 'lonely/n2', evidence: expect.any(String) }));
     expect(stdout).toContain('tested      outages of up to 8.0 s; the scenario lonely');
     expect((await systems.run('results/latest/plan.json')).verdict.digest).toBe(verdict.digest);

@@ -48,8 +48,13 @@ export function save(folder: string, { kind, path, text }: FileStep): void {
   writeFileSync(file, parts.join(text.replace(/^-.*\n|^[+ ]/gm, '')));
 }
 
+/** A page may show `...` in place of the lines of scenarios above a verdict. */
+const SCENARIO_LIST = /^(?:[✓✗-] .*\n)+/;
+
 /** As much of the output as the page shows. */
 export function excerpt(output: string, shown: string): string {
+  const [list = ''] = SCENARIO_LIST.exec(output) ?? [];
+  if (list !== '' && !/^[✓✗-] /.test(shown)) return `...\n${excerpt(output.slice(list.length), shown)}`;
   const paragraphs = output.trim().split('\n\n');
   const count = shown.endsWith('\n...\n') ? shown.split('\n\n').length : paragraphs.length;
   return `${paragraphs.slice(0, count).join('\n\n')}\n${count < paragraphs.length ? '...\n' : ''}`;
