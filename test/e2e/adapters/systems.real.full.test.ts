@@ -23,7 +23,7 @@ describe.skipIf(!programs.etcd)('etcd, an unmodified program', () => {
   it('is linearizable while its leader is cut off', async () => {
     writeFileSync(join(folder.path, 'right.yaml'), JSON.stringify({ name: 'right', ...suite }));
     const result = await runBuilt(folder.path, 'run', 'right.yaml', '--seed', '1', '--results', 'right', '--verbose');
-    expect(result, result.stdout + result.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('faults      1 took effect') });
+    expect(result, result.stdout + result.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('under 1 fault\n') });
     expect(result.stdout).toMatch(/rules evaluated: election-safety, log-matching, state-machine-safety/);
   });
 
@@ -88,7 +88,7 @@ describe.skipIf(!programs.redis)('Redis with Sentinel, an unmodified program', (
       }),
     );
     const result = await runBuilt(folder.path, 'run', 'single.yaml', '--seed', '1', '--results', 'single');
-    expect(result, result.stdout + result.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('faults      1 took effect') });
+    expect(result, result.stdout + result.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('under 1 fault\n') });
   });
 });
 

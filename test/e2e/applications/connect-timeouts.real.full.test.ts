@@ -69,7 +69,7 @@ describe.runIf(possible === true)('a service that takes a connect timeout for a 
   it('passes once it is fixed', async () => {
     const { code, stdout, stderr } = await run({ hasBug: false }, '--world', 'namespaces');
     expect(code, stdout + stderr).toBe(0);
-    expect(stdout).toMatch(/1 took effect/);
+    expect(stdout).toMatch(/^PASS .* under 1 fault\n/m);
     expect(stdout).not.toContain('connect timeouts');
   });
 

@@ -43,7 +43,7 @@ describe('a fault of commands', () => {
       faults: { failover: { begin: 'echo x >> generations', proof: { changes: 'wc -l generations' } } },
     });
     const { code, stdout } = await runBuilt(cwd, ...runArguments);
-    expect([code, stdout]).toEqual([0, expect.stringMatching(/faults +\d+ took effect\n/)]);
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/^PASS .* under \d+ faults?\n/m)]);
   });
 
   it('does not excuse the downtime of an endpoint', async () => {

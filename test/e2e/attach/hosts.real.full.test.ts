@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { describeUntested } from '../../../src/core/index.ts';
 import { until } from '../support/test-cli.ts';
 import { etcdProgram, hasLab, type Lab, startLab } from '../support/test-lab.ts';
 import { makeProject } from '../support/test-own-project.ts';
@@ -61,8 +62,9 @@ describe.for(['ssh', 'podman'] as const)('etcd over %s', (transport) => {
       expect(new Set(proofs.filter((proof: string) => !proof.endsWith('merged')))).toEqual(
         new Set(['partition in-force', 'kill in-force', 'pause in-force']),
       );
-      expect(stdout).toMatch(/checked .*crashes/);
-      expect(stdout).toMatch(/not tested +the scenarios .*split-vote/);
+      expect(lastVerdict().checkers.crashes).toEqual({ verdict: 'valid' });
+      expect(stdout).toMatch(/not tested .*scenarios/);
+      expect(describeUntested(lastVerdict().goals)).toMatch(/the scenarios .*split-vote/);
     }
     await expectWhole();
   });

@@ -202,7 +202,7 @@ describe('--budget', () => {
     const cwd = project({}, { atOperation: wrongReads });
     const { code, stdout } = await runCli(cwd, 'run', 'small.yaml', '--budget', '1h', '--bail', '2');
     expect([code, new Set(runsOf(cwd).map((dir) => /\d+$/.exec(dir)?.[0])).size]).toEqual([1, 2]);
-    expect(stdout).toMatch(/first seen {2}small seed \d+, and the same in 1 more run/);
+    expect(stdout).toMatch(/seen in {5}small seed \d+, and the same in 1 more run/);
     expect((await runCli(cwd, 'merge', 'results')).code).toBe(1);
   });
 

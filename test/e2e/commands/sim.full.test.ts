@@ -77,7 +77,7 @@ describe('a user’s suite', () => {
     const suite =
       'name: mine\nsystem: raft\nnodes: 4\nworkload: { name: kv, keys: 2 }\nconcurrency: 7\nrate: 50\ntimeLimit: 3s\nnemesis: { faults: [kill], interval: 1s, duration: 500ms }\n';
     writeFileSync(join(folder.path, 'mine.yaml'), suite);
-    const { code, stderr } = await runCli(folder.path, 'run', 'mine.yaml', '--world', 'simulated', '--seed', '3');
+    const { code, stderr } = await runCli(folder.path, 'run', 'mine.yaml', '--world', 'simulated', '--seed', '3', '--verbose');
     expect(code, stderr).toBe(0);
     const plan = JSON.parse(readFileSync(join(latestRun(folder.path), 'plan.json'), 'utf8')) as Plan;
     expect(plan.system.nodes).toHaveLength(4);

@@ -47,7 +47,9 @@ describe('the default run of an application', () => {
     const { verdict, goal } = await systems.simulate(systems.shop({ BUG: 'chatty' }), '--nemesis', 'reset');
     expect(verdict.results['invariants']?.findings.map(({ rule }) => rule)).toEqual(['effect-repeated']);
     // Half of the calls are of `look`, which has no round trip.
-    expect(goal('api > store loses enough replies to affect each round trip of a call')?.evidence).toMatch(/about 1\d round trips/);
+    expect(goal('the link from api to store loses enough replies to affect each round trip of a call')?.evidence).toMatch(
+      /about 1\d round trips/,
+    );
   });
 
   it('judges a stuck worker before a kill can repair it, and shrinks that run', async () => {
@@ -80,7 +82,7 @@ describe('the default run of an application', () => {
     const firstAfterLoad = /"name":"heal".*?"invoke"[^\n]*"id":(\d+)/s.exec(history)?.[1] ?? expect.fail('no call after the load');
     const { verdict, stdout } = await systems.simulate(systems.shop({ BUSY_FROM_ID: firstAfterLoad }));
     expect(verdict.outcome).toBe('pass');
-    expect(stdout).toMatch(/not tested .*worker > api/);
+    expect(stdout).toMatch(/not tested .*the link from worker to api/);
   });
 
   it('affects each request of a worker that runs on a timer', async () => {

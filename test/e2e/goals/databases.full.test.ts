@@ -121,8 +121,9 @@ it('judges a node that stays behind before a repeat can repair it', async () => 
 it('a default run has a snapshot, a new member and full speed, names the rest, and can be checked again', async () => {
   const run = await simulate();
   expect(namesIn(run, 'tested')).toEqual(expect.arrayContaining(['snapshot-catch-up', 'member-returns', 'full-speed']));
-  expect(run.stdout).toMatch(/not tested +the faults leadership-transfer, snapshot/);
-  expect(run.stdout).toMatch(/not tested +the scenarios .*change-in-partition/);
+  expect(run.stdout).toMatch(/not tested +\d faults of the system; \d scenarios\. Use --scenario all/);
+  const { stdout: verbose } = await runCli(systems.folder, 'check', 'results/latest', '--verbose');
+  expect(verbose).toMatch(/not tested +the faults leadership-transfer, snapshot.*; the scenarios .*change-in-partition/);
   const fullSpeed = run.verdict.scenarios?.find(({ scenario }) => scenario === 'full-speed');
   const { fromMs = 0, toMs = 0 } = fullSpeed?.spans[0] ?? {};
   const perSecond = (1000 * Number.parseInt(fullSpeed?.detail.replace(',', '') ?? '', 10)) / (toMs - fromMs);

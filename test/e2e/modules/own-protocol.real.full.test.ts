@@ -108,7 +108,7 @@ describe('a system with its own protocol', () => {
     expect(await runCli(project, 'replay', found?.dir ?? '')).toMatchObject({ code: 0 });
     const short = ['--nodes', '3', '--rate', '50', '--time-limit', '4s', '--seed', '1'];
     const real = await runCli(project, 'run', '--system', './one-writer.mjs', '--nemesis', 'kill,power-cut', ...short);
-    expect([real.code, real.stdout]).toEqual([0, expect.stringContaining('faults      2 took effect')]);
+    expect([real.code, real.stdout]).toEqual([0, expect.stringContaining('under 2 faults\n')]);
   });
 
   it('can use its own roles as targets of faults', async () => {
