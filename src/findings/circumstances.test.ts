@@ -10,6 +10,7 @@ import {
   findingsInOrder,
   nameScenarios,
   orderFindings,
+  outlineFindings,
   outlineViolation,
   StatusLog,
   withCircumstances,
@@ -179,6 +180,14 @@ describe('the headline of a violation', () => {
     expect(headline(stale, unsynced)).toBe('n2 led without an entry');
     expect(headline(stale, missed('lost-write', 4000, 5000, 'k2'), unsynced)).toBe('Lost write: n2 led without an entry');
   });
+});
+
+it('tells a missed write of an unknown kind with a stale read, also in a later scenario', () => {
+  const inScenario = (name: string, finding: Finding): Finding => ({ ...finding, scenarios: [{ name }] });
+  const outlinesWith = (kind: 'missed-write' | 'lost-write') =>
+    outlineFindings(resultsOf([inScenario('a', missed('stale-read', 1000, 2000)), inScenario('b', missed(kind, 3000, 4000, 'k2'))]));
+  expect(outlinesWith('missed-write')).toHaveLength(1);
+  expect(outlinesWith('lost-write')).toHaveLength(2);
 });
 
 describe('the states of the nodes', () => {

@@ -53,10 +53,17 @@ function outlineOf(first: ReportedFinding, rest: readonly ReportedFinding[], res
 function couldCause(earlier: ReportedFinding, later: ReportedFinding, results: Results): boolean {
   if (later.checker === 'crashes') return false;
   if (earlier.checker === 'crashes') return mayFollowCrash(later, results);
+  if (mayBeSameAnomaly(earlier.finding, later.finding)) return true;
   // A wrong answer changes nothing in the nodes, and neither does a missing one.
   if (isSeenByClients(earlier.finding) && !isSeenByClients(later.finding)) return false;
   if (earlier.checker === 'liveness' && later.checker !== 'liveness') return false;
   return damagesData(earlier.finding) || !hasRecoveredBetween(earlier.finding, later.finding);
+}
+
+/** A missed write that the record cannot classify is no further anomaly beside a stale read or a lost write. */
+function mayBeSameAnomaly(a: Finding, b: Finding): boolean {
+  const kinds = [anomalyKindOf(a), anomalyKindOf(b)];
+  return kinds.includes('missed-write') && (kinds.includes('stale-read') || kinds.includes('lost-write'));
 }
 
 function damagesData({ harm, about }: Finding): boolean {

@@ -154,7 +154,7 @@ interface ScenarioCase {
   readonly cells: readonly [time: string, downtime: string, remark: string];
 }
 
-/** Below a finding only their names matter, and otherwise also their figures. */
+/** Below a finding, only those that went wrong are named. Otherwise each has a row with its figures. */
 function scenarioSection({ summary: { runs, violated } }: CampaignDocument): string[] {
   const cases =
     runs.length === 1 && runs[0]?.onlyScenario === undefined ? runs.flatMap(playedScenarios).map(caseOfScenario) : casesOfRuns(runs);
@@ -164,9 +164,12 @@ function scenarioSection({ summary: { runs, violated } }: CampaignDocument): str
     const rows = worstFirst.slice(0, RUNS_MAX).map(({ name, state, cells }) => [signs[state], name, ...cells]);
     return ['### Scenarios', table(['', 'scenario', 'time', 'downtime', ''], rows, cases.length)];
   }
-  const lines = [...groupBy(worstFirst, ({ state }) => signs[state])].map(([sign, same]) => {
+  const lines = [...groupBy(worstFirst, ({ state }) => stateWords[state])].map(([word, same]) => {
+    const state = same[0]?.state ?? 'pass';
+    const count = `- ${signs[state]} ${formatCount(same.length)} ${word}`;
+    if (word === stateWords.pass || word === stateWords.skipped) return count;
     const names = same.slice(0, RUNS_MAX).map(({ name }) => name);
-    return `- ${sign} ${formatCount(same.length)} ${stateWords[same[0]?.state ?? 'pass']}: ${escapeMarkdown(names.join(', '))}${same.length > names.length ? ', …' : ''}`;
+    return `${count}: ${escapeMarkdown(names.join(', '))}${same.length > names.length ? ', …' : ''}`;
   });
   return ['### Scenarios', lines.join('\n')];
 }

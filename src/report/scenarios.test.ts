@@ -30,7 +30,7 @@ describe('runs of single scenarios', () => {
   it('are test cases in JUnit, and rows in Markdown', () => {
     expect(renderJunit(campaign)).toContain('tests="3" failures="1" errors="0" skipped="1"');
     expect(renderJunit(campaign)).toMatch(/name="third, seed 1".*<skipped message="it needs kills. Allow them."/s);
-    expect(renderMarkdown(campaign)).toContain('- ❌ 1 failed: second\n- ✅ 1 passed: first\n- ➖ 1 not judged: third\n');
+    expect(renderMarkdown(campaign)).toContain('- ❌ 1 failed: second\n- ✅ 1 passed\n- ➖ 1 not judged\n');
     expect(renderMarkdown(makeCampaign('pass', [ofScenario('first'), skipped]))).toContain(
       '| ➖ | third |  |  | it needs kills. Allow them. |',
     );
