@@ -73,6 +73,8 @@ function namePlaces(places: readonly string[], namedMax: number): string {
   if (places.length === 1 && places[0] === placeOfLink('node', 'node')) return 'between nodes';
   const areLinks = places.every(isLinkPlace);
   if (areLinks && places.length > namedMax) return `on ${places.length} links`;
+  if (areLinks && places.length > 1)
+    return `on the links ${places.map((place) => describePlace(place).replace('the link ', '')).join(', ')}`;
   const more = places.length > namedMax ? ` and ${places.length - namedMax} more` : '';
   return `${areLinks ? 'on' : 'of'} ${places.slice(0, namedMax).map(describePlace).join(', ')}${more}`;
 }

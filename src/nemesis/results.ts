@@ -71,7 +71,7 @@ function situationGoals(standings: readonly CaseStanding[], played: 'alone' | 'a
       test: testOfSituation(name),
       lack: `the steps of ${name} ran, but ${situation.lack}`,
       ...(played === 'alone'
-        ? { advice: `In ${name}, ${situation.lack}. ${remedy ?? 'A higher rate or more clients may help'}`, hasRemedy: true as const }
+        ? { advice: remedy ?? 'A higher rate or more clients may help', hasRemedy: true as const }
         : { advice: remedy ?? ADVICE_TO_RUN_ALONE }),
       required: false,
       isShared: true,

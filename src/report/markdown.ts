@@ -105,11 +105,9 @@ function contentsLine({ state, title, story }: Problem): string {
 }
 
 function problemSection(problem: Problem): string[] {
-  const { state, title, story, seenIn, run, related } = problem;
+  const { state, title, story, seenIn, related } = problem;
   const { harm, log } = story;
   const time = describeTime(story);
-  const report = run.dir === undefined || run.noReport === true ? [] : [`# ${run.dir}/report.html`];
-  const commands = problemCommands(problem).flatMap(({ label, command }, i) => (i === 0 ? [command] : [`# ${label}`, command]));
   const others = related.slice(0, RELATED_MAX).map(({ headline }) => `- ${escapeMarkdown(oneLine(headline))}`);
   if (related.length > others.length) others.push(`- and ${plural(related.length - others.length, 'more kind')}`);
   return [
@@ -119,8 +117,16 @@ function problemSection(problem: Problem): string[] {
     ...(harm === undefined ? [] : [`**${escapeMarkdown(oneLine(titleOfHarm(harm, story)))}**`, ...explanationParts(harm)]),
     ...(log.length === 0 ? [] : [codeBlock(log.join('\n'))]),
     ...(others.length === 0 ? [] : ['Possible consequences:', others.join('\n')]),
-    codeBlock([...report, ...commands].join('\n')),
+    commandBlock(problem),
   ];
+}
+
+/** The path of the report, and the commands. */
+function commandBlock(problem: Pick<Problem, 'run' | 'position'>): string {
+  const { dir, noReport } = problem.run;
+  const report = dir === undefined || noReport === true ? [] : [`# ${dir}/report.html`];
+  const commands = problemCommands(problem).flatMap(({ label, command }, i) => (i === 0 ? [command] : [`# ${label}`, command]));
+  return codeBlock([...report, ...commands].join('\n'));
 }
 
 function explanationParts({ steps, text }: Explanation): string[] {
@@ -201,7 +207,7 @@ function runSection(document: CampaignDocument): string[] {
   const count = sumOfCounts(countRuns(document)) - (all.length - runs.length);
   const [only] = runs;
   if (only === undefined) return [];
-  if (count === 1 && all.length === 1) return [`**load**: ${escapeMarkdown(describeLoadFigures(only))}`];
+  if (count === 1 && all.length === 1) return onlyRunParts(only);
   const repeatOf = describeRepeats(runs);
   const worstFirst = runs.toSorted((a, b) => runStates.indexOf(stateOfRun(a)) - runStates.indexOf(stateOfRun(b)));
   const rows = worstFirst.slice(0, RUNS_MAX).map((run) => {
@@ -219,6 +225,13 @@ function runSection(document: CampaignDocument): string[] {
     ];
   });
   return [`### ${plural(count, 'run')}`, table(['', 'run', 'outcome', 'operations', 'faults', 'time', 'downtime'], rows, count)];
+}
+
+/** A run that has not passed is named by its problem. */
+function onlyRunParts(run: RunSummary): string[] {
+  const load = `**load**: ${escapeMarkdown(describeLoadFigures(run))}`;
+  if (run.outcome !== 'pass') return [load];
+  return [`### ${escapeMarkdown(`${nameRun(run)}: ${run.headline ?? run.outcome}`)}`, load, commandBlock({ run, position: 0 })];
 }
 
 function downtimeCell(run: RunSummary, describe: (downtime: Downtime) => string): string {

@@ -127,7 +127,7 @@ function scenarioBlocks(verdict: RunVerdict, options: TerminalOptions): Block[] 
   const laterCount = played.filter(({ outcome }) => outcome === 'after-finding').length;
   const later = laterCount === 0 ? [] : [`${laterCount} not judged after the first finding`];
   const summary = [...(failed.length === 0 ? [] : [`${failed.length} of ${played.length} failed: ${names}`]), ...later].join('; ');
-  const remarks = isSkipped(verdict) ? [whySkipped(verdict)] : describeFailedScenarios(verdict);
+  const remarks = isSkipped(verdict) ? [whySkipped(verdict)] : [...describeFailedScenarios(verdict), ...unseenSituation(verdict)];
   return [
     block('further', labeled('scenarios', summary === '' ? [] : [summary])),
     block(
@@ -138,6 +138,12 @@ function scenarioBlocks(verdict: RunVerdict, options: TerminalOptions): Block[] 
       ),
     ),
   ];
+}
+
+/** A single scenario has no line of its own that would say so. */
+function unseenSituation(verdict: RunVerdict): string[] {
+  if (verdict.outcome !== 'pass' || verdict.onlyScenario === undefined) return [];
+  return playedScenarios(verdict).flatMap(({ name, remark }) => (name === verdict.onlyScenario?.name ? (remark ?? []) : []));
 }
 
 /** How far the run went. The headline of a pass has the number of its faults. */

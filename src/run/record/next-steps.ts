@@ -45,9 +45,7 @@ export function withSilentCommand(goals: readonly Goal[], plan: Plan, scenarioBa
   const base = scenarioBase?.replace(/ --world \w+/, '') ?? ofSystem;
   // A run that is checked again has the command already.
   const lacksCommand = ({ id, advice }: Goal): boolean => id === SILENT_GOAL_ID && !advice.includes('npx faultline');
-  return goals.map((goal) =>
-    lacksCommand(goal) ? { ...goal, advice: `For silent connections, on Linux: ${base} ${SILENT_OPTIONS}` } : goal,
-  );
+  return goals.map((goal) => (lacksCommand(goal) ? { ...goal, advice: `On Linux: ${base} ${SILENT_OPTIONS}` } : goal));
 }
 
 /** The run, with commands for the folder that it is in now. Results are often copied from the machine that made them. */

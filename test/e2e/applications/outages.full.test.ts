@@ -75,7 +75,7 @@ describe('a correct service', () => {
       'retries for ever',
       {},
       {},
-      /outages of up to 3\d\.\d s\n {2}downtime.*\n.*not counted: up to 3\d\.\d+ s.*\n.*\n {2}not tested {2}longer outages\n.*the scenario silent-connections\n.*--time-limit 10m/,
+      /outages of up to 3\d\.\d s\n {2}downtime.*\n.*not counted: up to 3\d\.\d+ s.*\n.*\n {2}not tested {2}longer outages.*--time-limit 10m\n.*the scenario silent-connections/,
     ],
     ['doubles its wait without a limit', { backoff: 2 }, {}, /PASS/],
     ['exits if its dependency stays down', { awayMs: 3000, whenAway: 'exit' }, {}, mention],
@@ -84,7 +84,7 @@ describe('a correct service', () => {
     ['exits if it cannot connect at its start', { atStart: 'exit' }, {}, mention],
     ['leaves that to its `restart`', { atStart: 'exit' }, { restart: 'always' }, mention],
   ])('%s', async (_, quirks, fields, output) => {
-    const { code, stdout, stderr } = await cli('run', '--system', system(quirks, fields), ...simulated, ...twoMinutes);
+    const { code, stdout, stderr } = await cli('run', '--system', system(quirks, fields), ...simulated, ...twoMinutes, '--verbose');
     expect(code, stdout + stderr).toBe(0);
     expect(stdout).toMatch(output);
   });

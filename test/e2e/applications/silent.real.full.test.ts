@@ -18,7 +18,7 @@ const onlyKills = { nemesis: { faults: ['kill'], scenarios: true } };
 async function printedArguments(...words: string[]): Promise<string[]> {
   const { code, stdout, stderr } = await cli('run', ...words, '--world', 'simulated');
   expect(code, stdout + stderr).toBe(0);
-  return /For silent connections, on Linux: npx faultline (.*)/.exec(stdout)?.[1]?.split(' ') ?? [];
+  return /silent-connections\. On Linux: npx faultline (.*)/.exec(stdout)?.[1]?.split(' ') ?? [];
 }
 
 describe.runIf(possible === true)('the command that a pass prints for silent connections', () => {

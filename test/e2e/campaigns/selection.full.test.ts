@@ -258,7 +258,7 @@ describe('a baseline', () => {
     const { code, summary, stderr } = await run(compared('{ file: better.json, ok: 0.5 }'), '--results', 'base');
     expect([code, summary.outcome, summary.violated]).toEqual([1, 'violation', 'limit']);
     expect(stderr).toMatch(
-      /✗ operations ok against the baseline of base-kv {2}\d+ operations, at least 2,275 operations allowed by better\.json {2}baseline: 9,100 operations/,
+      /✗ operations ok against the baseline of base-kv +\d+ operations, at least 2,275 operations allowed by better\.json {2}baseline: 9,100 operations/,
     );
   });
 
@@ -302,7 +302,7 @@ describe('a baseline', () => {
       }
     }
     const starved = await runCli(folder.path, 'merge', 'busy', '--reporter', 'text');
-    expect([starved.code, starved.stdout]).toEqual([2, expect.stringContaining('latency against the baseline of base-kv  9,999 ms')]);
+    expect([starved.code, starved.stdout]).toEqual([2, expect.stringMatching(/\? latency against the baseline of base-kv +9,999 ms/)]);
     expect(starved.stdout).toMatch(/the machine was busy: other programs used 80 % of the CPU \(pressure 90 %\)/);
     for (const shard of ['1', '2']) {
       const file = join(merged, shard, 'base', readdirSync(join(merged, shard, 'base')).find((each) => each.endsWith('.json')) ?? '');

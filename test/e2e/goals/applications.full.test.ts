@@ -8,12 +8,13 @@ const systems = new GoalSystems();
 afterAll(() => systems.remove());
 
 describe('the default run of an application', () => {
-  const leftToOtherSeeds = 'not tested  downtime (30 s), idle downtime (30 s), idle stalls (30 s) of store\n  not tested  longer outages\n';
+  const leftToOtherSeeds =
+    /not tested {2}longer outages\..*\n.*silent-connections.*\n {2}not tested {2}downtime \(30 s\), idle downtime \(30 s\), idle stalls \(30 s\) of store\./;
 
   it('passes a correct one with every goal met, and its plan repeats it', async () => {
     const run = await systems.simulate(systems.shop());
     expect(run.verdict.outcome).toBe('pass');
-    expect(run.stdout).toContain(leftToOtherSeeds);
+    expect(run.stdout).toMatch(leftToOtherSeeds);
     const testsAt = (place: string) => run.verdict.goals?.filter((goal) => goal.place === place && goal.evidence).map(({ test }) => test);
     for (const service of ['store', 'api', 'worker'])
       expect(testsAt(service)).toEqual(expect.arrayContaining(['kills', 'pauses', 'partitions', 'recovery']));
@@ -88,7 +89,7 @@ describe('the default run of an application', () => {
   it('affects each request of a worker that runs on a timer', async () => {
     const correct = await systems.simulate(systems.shop({ TIMER_MS: '5000' }), '--rate', '10');
     expect(correct.code, correct.stdout).toBe(0);
-    expect(correct.stdout).toContain(leftToOtherSeeds);
+    expect(correct.stdout).toMatch(leftToOtherSeeds);
     const wrong = await systems.simulate(systems.shop({ TIMER_MS: '5000', BUG: 'second-reply' }), '--rate', '10');
     expect(wrong.verdict.results['crashes']?.verdict).toBe('invalid');
   });
@@ -132,7 +133,9 @@ describe('what the options rule out', () => {
   it('is not required, but the pass lists it', async () => {
     const { code, stdout } = await systems.simulate(systems.shop(), '--nemesis', 'kill');
     expect(code).toBe(0);
-    expect(stdout).toContain('not tested  pauses, partitions of store, api, worker\n  not tested  the links api > store, worker > store');
+    expect(stdout).toContain('not tested  pauses of store, api, worker. Add pause to the faults\n');
+    expect(stdout).toContain('not tested  partitions of store, api, worker. Add partition to the faults\n');
+    expect(stdout).toContain('lost replies on the links from api to store, from worker to store. Add reset to the faults\n');
   });
 
   it('includes what does not fit into a short time limit', async () => {

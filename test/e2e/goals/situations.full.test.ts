@@ -18,7 +18,7 @@ async function runAlone(name: string, ...options: string[]) {
 function expectUnseen({ code, stdout, result }: Awaited<ReturnType<typeof runAlone>>, name: string, lack: RegExp): void {
   expect(result).toMatchObject({ state: 'tested', situation: { isSeen: false, lack: expect.stringMatching(lack) } });
   expect(stdout).toMatch(new RegExp(`not tested +the situation of ${name}`));
-  expect(stdout).toContain(`In ${name}, ${result?.situation?.lack}.`);
+  expect(stdout).toContain(`its situation was not seen: ${result?.situation?.lack}\n`);
   expect(code).toBe(0);
 }
 
@@ -69,7 +69,7 @@ describe('a pass names the situation that cannot arise', () => {
     const options = ['--concurrency', '1', '--rate', '1', '--time-limit', '1s', '--seed', '1'];
     const { code, stdout } = await systems.run('--world', 'simulated', '--scenario', 'deposed-leader,third-leader', ...options);
     expect(stdout).toMatch(/✓ third-leader .* its situation was not seen: only \d of 40 writes/);
-    expect(stdout).toMatch(/not tested +the situations of deposed-leader, third-leader\n/);
+    expect(stdout).toMatch(/not tested +the situations of deposed-leader, third-leader\. A higher rate/);
     expect(code).toBe(0);
   });
 

@@ -80,7 +80,7 @@ describe('a program that prints its ports, and reads a file that launch has writ
   it('has a log with virtual times and without secrets', async () => {
     const { code, stdout, stderr } = await cli('run', ...subject, '--world', 'simulated', '--seed', '1');
     // It stores nothing, so its run is vacuous.
-    expect([code, stdout], stderr).toEqual([2, expect.stringContaining('0 fail, 0 unknown')]);
+    expect([code, stdout], stderr).toEqual([2, expect.stringContaining('0 refused, 0 unknown')]);
     const log = readFileSync(join(project, 'results/latest/logs/n2.log'), 'utf8');
     expect(log).toMatch(/^\[\d+\.\d{3} ms\] I am n2 /m);
     expect(log).not.toContain('sesame');
