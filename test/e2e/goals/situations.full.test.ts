@@ -62,7 +62,7 @@ describe('a pass names the situation that cannot arise', () => {
 
   it('and asks for the report of voters, not for more load, if that is missing', async () => {
     const { stdout } = await runAlone('change-in-partition', '--time-limit', '1s');
-    expect(stdout).toMatch(/never reported `voters` without n\d\. Let `readStatus` return/);
+    expect(stdout).toMatch(/never reported `voters` without n\d\n.*change-in-partition\. Let `readStatus` return/s);
   });
 
   it('in a command with several scenarios', async () => {
