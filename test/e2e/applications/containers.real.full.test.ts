@@ -279,7 +279,7 @@ volumes: { notes: {} }
       project.env = {};
       const [{ note, dir, goals }] = JSON.parse(stdout).runs;
       // The caller dials only at its start, so no reset can meet it.
-      expect(describeUntested(goals)).toContain('the link caller > web1');
+      expect(describeUntested(goals)).toContain('resets (RST), closes (FIN), lost replies on the link from caller to web1');
       expect(note).toContain('took SECRET from the environment');
       expect(await project.faultline('run', `${dir}/plan.json`)).toMatchObject({
         exitCode: 254,

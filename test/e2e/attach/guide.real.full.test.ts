@@ -28,7 +28,7 @@ it.skipIf(!hasLab('ssh'))('the guide leads from a running cluster to a pass and 
       continue;
     }
     const { code, stdout, stderr } = await startInLab(lab, cwd, ['sh', '-c', step.command], env).ended;
-    const verdict = step.shown?.text.split(' ')[0];
+    const verdict = step.shown?.text.match(/^\w+/m)?.[0];
     expect(code, `${step.command}\n${stdout}${stderr}`).toBe(exitCodes[verdict ?? 'ok']);
     if (step.shown === undefined || verdict === undefined) continue;
     expect(stdout.trimStart()).toMatch(patternOf(step.shown.text));

@@ -33,7 +33,16 @@ describe('a run of a correct system', () => {
     summary = JSON.parse(first.stdout) as CampaignSummary;
     expect(first.code).toBe(0);
     expect(first.stdout).toMatch(/^\{[^\n]*\}\n$/);
-    expect(Object.keys(summary).sort()).toEqual(['downtime', 'exitCode', 'notTested', 'outcome', 'runs', 'sometimes', 'unsentCount', 'untested']);
+    expect(Object.keys(summary).sort()).toEqual([
+      'downtime',
+      'exitCode',
+      'notTested',
+      'outcome',
+      'runs',
+      'sometimes',
+      'unsentCount',
+      'untested',
+    ]);
     expect(summary).toMatchObject({ outcome: 'pass', exitCode: 0 });
     const [run] = summary.runs;
     expect(run).toMatchObject({ seed: 7, outcome: 'pass', reproduce: expect.stringContaining('--seed 7') });

@@ -15,7 +15,8 @@ describe('the environment of a launch command', () => {
     DATA: '/tmp/some/data',
     PORT: '5432',
   };
-  const secret = /hunter2|Zq81|swordfish/;
+  // Four characters also occur by chance within the base64 of a page.
+  const secret = /hunter2|Zq81(?![\w+/=])|swordfish/;
   const crash = `throw new Error(${JSON.stringify(Object.keys(env))}.map((name) => process.env[name]).join(' '))`;
   const shown = 'Error: *** *** db://me:***@127.0.0.1/x /tmp/some/data 5432';
 

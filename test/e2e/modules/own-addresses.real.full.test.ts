@@ -91,6 +91,7 @@ describe.skipIf(!hasNamespaces)('a driver that sends everything to n2, which for
     expect(checkers['vacuity']).toEqual({
       verdict: 'unknown',
       reason: expect.stringContaining('no client reached n1 during most of the faults'),
+      reasons: [expect.stringContaining('no client reached n1 during most of the faults')],
     });
   });
 });
