@@ -2,7 +2,7 @@
  * A run skips its remaining scenarios after a violation, and leaves a crashed node down. With its findings known it goes on, and may find
  * more. Only running it again shows that, which in simulation is quick and gives the very run that the user will get.
  */
-import { formatKnownEntryAsJson, isKnown, type KnownFinding, type RunSummary, type RunVerdict } from '../../../core/index.ts';
+import { formatKnownEntryAsJson, isKnown, type KnownFinding, type RunSummary, type RunVerdict, worldNamed } from '../../../core/index.ts';
 import { knownEntryFor } from '../../../findings/index.ts';
 import { type Expansion, inNewTask, simulateRun } from '../../../run/index.ts';
 import type { RunFlags } from '../../options/options.ts';
@@ -39,7 +39,8 @@ async function planAgain(run: RunSummary, entries: readonly KnownFinding[]): Pro
   const flags = { ...given, env: [], known: [...(given.known ?? []), ...entries.map(formatKnownEntryAsJson)] };
   const { runs } = await planCampaign(command.args, flags, {});
   const expansion = runs[0]?.expansion;
-  if (expansion?.plan.world !== 'simulated') throw new Error('its command no longer makes a simulation');
+  if (expansion === undefined || worldNamed(expansion.plan.world).realProcesses)
+    throw new Error('its command no longer makes a simulation');
   return { expansion, flags };
 }
 
