@@ -50,7 +50,7 @@ import {
 const RUNS_MAX = 100;
 const LIMITS_MAX = 100;
 const PROBLEMS_MAX = 20;
-const RELATED_MAX = 3;
+const RELATED_MAX = 20;
 const EXPLANATION_CHARS_MAX = 2000;
 
 const signs: Readonly<Record<RunState, string>> = {
