@@ -14,5 +14,6 @@ export * from './rules.ts';
 export * from './scenarios.ts';
 export * from './search.ts';
 export * from './sometimes.ts';
+export * from './stored-command.ts';
 export * from './target.ts';
 export * from './transactions.ts';

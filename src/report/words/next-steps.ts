@@ -1,5 +1,6 @@
 import type { RunSummary } from '../../core/index.ts';
 import { quote } from './readable.ts';
+import { knownFilesOf, parseCommand, pathOf } from './stored-command.ts';
 
 export interface LabeledCommand {
   readonly label: string;
@@ -19,12 +20,17 @@ export function nextStepCommands({
   return commands;
 }
 
-/** `result`: the folder of a run or the page of a campaign; without one, the command takes the latest. A run without a suite needs a file. */
+/** `result`: the folder of a run or the page of a campaign; without one, the command takes the latest. */
 export function acceptCommand(result: string | undefined, { reproduce }: Pick<RunSummary, 'reproduce'>): string {
-  const hasSuite = /^npx faultline (?:run|sim) (?!-|\S*plan\.json)/.test(reproduce);
-  const hasKnownFile = / --known[ =](?!'?\{)/.test(reproduce);
-  const file = hasSuite || hasKnownFile ? '' : ' --known known.yaml';
+  const command = parseCommand(reproduce);
+  const hasOneFile = looksLikeOwnSuite(pathOf(command) ?? '') || knownFilesOf(command).length === 1;
+  const file = hasOneFile ? '' : ' --known known.yaml';
   return `npx faultline accept${result === undefined ? '' : ` ${quote(result)}`} --reason TEXT${file}`;
+}
+
+/** The files may be gone by now, so the path decides. In doubt it is not, because `accept` works with `--known` after every run. */
+function looksLikeOwnSuite(path: string): boolean {
+  return /\.ya?ml$/.test(path) && !/(?:^|\/)workloads\/suites\/[^/]+$/.test(path);
 }
 
 /** `again: npx faultline run ...`, a line for each command. */

@@ -12,6 +12,7 @@ import {
   type RunVerdict,
 } from '../../../core/index.ts';
 import { acceptableFindings, knownEntryFor, openFieldsOf, whatClassHides } from '../../../findings/index.ts';
+import { formatCommand, knownFilesOf, type StoredCommand, withKnownFile } from '../../../report/index.ts';
 import { summarize } from '../../../run/index.ts';
 import { openRun } from '../../../store/index.ts';
 import { parsePlan } from '../../../suite/index.ts';
@@ -21,7 +22,7 @@ import { type AddedEntry, describeAcceptance, describeRest, nameRun } from './de
 import { addToKnownFile, chooseKnownFile, isSameFile, readKnownFile } from './known-file.ts';
 import { findResult, type Result } from './result.ts';
 import { isUnchanged, simulateWith } from './simulate-again.ts';
-import { formatCommand, knownFilesOf, type StoredCommand, suiteOf, withKnownFile } from './stored-command.ts';
+import { suiteOf } from './stored-run.ts';
 
 export interface AcceptFlags {
   readonly reason: string;

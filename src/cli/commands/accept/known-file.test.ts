@@ -1,10 +1,11 @@
 import { chmodSync, lstatSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { formatCommand, knownFilesOf, parseCommand, withKnownFile } from '../../../report/index.ts';
+import { acceptCommand } from '../../../report/words/index.ts';
 import { shippedSuite } from '../../../suite/index.ts';
 import { makeFolder } from '../../../test-resources.ts';
 import { addToKnownFile, chooseKnownFile, readKnownFile } from './known-file.ts';
-import { formatCommand, parseCommand, withKnownFile } from './stored-command.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -72,6 +73,23 @@ describe('chooseKnownFile', () => {
     [['raft', 'test', '--', '--known', list]],
   ])('asks for a file after %j', (command) => {
     expect(() => chooseKnownFile(undefined, command)).toThrow('give --known FILE');
+  });
+
+  it.each([
+    [['run', suite], undefined],
+    [['sim', suite, '--known', list], undefined],
+    [['run', 'smoke', '--known', list], undefined],
+    [['run'], 'known.yaml'],
+    [['run', 'smoke'], 'known.yaml'],
+    [['run', shippedSuite('smoke')], 'known.yaml'],
+    [['run', 'results/a/plan.json'], 'known.yaml'],
+    [['run', '--known', '{ rule: a, reason: b }'], 'known.yaml'],
+    [['run', '--known', suite, '--known', list], 'known.yaml'],
+    [['raft', 'test', '--', '--known', list], 'known.yaml'],
+  ])('has a file for the command that is printed after %j', (command, expected) => {
+    const [given] = knownFilesOf(parseCommand(acceptCommand(undefined, { reproduce: formatCommand(command) })));
+    expect(given).toBe(expected);
+    expect([suite, list, 'known.yaml']).toContain(chooseKnownFile(given, command));
   });
 
   it('refuses a shipped suite, also behind a link', () => {

@@ -17,9 +17,10 @@ import {
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { badInput, FaultlineError, type KnownFinding, messageOf, orUndefined } from '../../../core/index.ts';
+import { isInlineEntry, knownFilesOf, type StoredCommand } from '../../../report/index.ts';
 import { temporaryBeside } from '../../../store/index.ts';
 import { addKnownEntries, isShippedSuite, listShippedSuites, parseKnownList, readInputFile } from '../../../suite/index.ts';
-import { isInlineEntry, knownFilesOf, type StoredCommand, suiteOf } from './stored-command.ts';
+import { suiteOf } from './stored-run.ts';
 
 const FILE_MIB_MAX = 1;
 /** As many as Linux follows. */

@@ -11,6 +11,7 @@ import {
   type RunSummary,
   type RunVerdict,
 } from '../../../core/index.ts';
+import { parseCommand, type StoredCommand } from '../../../report/index.ts';
 import {
   findCampaignOrFailures,
   findRun,
@@ -23,7 +24,7 @@ import {
   type StoredCampaign,
 } from '../../../store/index.ts';
 import { parsePlan } from '../../../suite/index.ts';
-import { commandOfRun, parseCommand, type StoredCommand } from './stored-command.ts';
+import { commandOfRun } from './stored-run.ts';
 
 export interface Result extends Pick<CampaignSummary, 'outcome' | 'runs' | 'findings' | 'gate'> {
   /** For people. */

@@ -8,7 +8,7 @@ import { type Expansion, inNewTask, simulateRun } from '../../../run/index.ts';
 import type { RunFlags } from '../../options/options.ts';
 import { planCampaign } from '../../options/plan-runs.ts';
 import { runCommand } from '../run/command.ts';
-import { commandOfRun } from './stored-command.ts';
+import { commandOfRun } from './stored-run.ts';
 
 /** The run as its command makes it today, if it also has these entries. Writes no file. */
 export async function simulateWith(run: RunSummary, entries: readonly KnownFinding[]): Promise<RunVerdict> {

@@ -1,9 +1,5 @@
 /** Reads the commands that results store, like `npx faultline run gate.yaml --seed 3`. No shell ever runs them. */
-import { join, relative } from 'node:path';
-import type { RunSummary } from '../../../core/index.ts';
-import { quote } from '../../../report/index.ts';
-import { runFiles } from '../../../store/index.ts';
-import { namesPlans } from '../../../suite/index.ts';
+import { quote } from './readable.ts';
 
 /** The words after `npx faultline`. */
 export type StoredCommand = readonly string[];
@@ -14,21 +10,14 @@ export function parseCommand(text: string): StoredCommand {
   return words.slice(2).map((word) => word.replace(/'([^']*)'|\\(')/g, '$1$2'));
 }
 
-/** `replay` takes no `--known`, so its place is taken by a run of the stored plan. */
-export function commandOfRun({ reproduce, dir }: RunSummary): StoredCommand {
-  const command = parseCommand(reproduce);
-  return command[0] === 'replay' && dir !== undefined ? ['run', relative('', join(dir, runFiles.plan))] : command;
-}
-
 export function formatCommand(command: StoredCommand): string {
   return `npx faultline ${command.map(quote).join(' ')}`;
 }
 
-/** The suite as the command names it. Undefined if it runs the built-in suite, stored plans, or no suite at all. */
-export function suiteOf([name, first, second]: StoredCommand): string | undefined {
+/** The suite, plan or folder of plans that `run` or `sim` got. Undefined if there is none, or more than one. */
+export function pathOf([name, first, second]: StoredCommand): string | undefined {
   const isPath = (word: string | undefined): word is string => word !== undefined && !word.startsWith('-');
-  if ((name !== 'run' && name !== 'sim') || !isPath(first) || isPath(second)) return undefined;
-  return namesPlans(first) ? undefined : first;
+  return (name === 'run' || name === 'sim') && isPath(first) && !isPath(second) ? first : undefined;
 }
 
 /** The values of `--known` that are files. */
