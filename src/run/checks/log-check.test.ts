@@ -50,6 +50,11 @@ describe('errors in a log', () => {
     expect(explainLog(`starting\n${log.replace('%', quoted)}`.split('\n')).why).toBe(quoted);
   });
 
+  it('are dated to their line, however long before it the history had an event', () => {
+    const { findings } = checked('starting\nserving\nFATAL gap in the log', { patterns: [/FATAL/] });
+    expect(findings.map(({ when }) => when)).toEqual([{ fromMs: 3000, toMs: 3000 }]);
+  });
+
   it('are not mentioned if faults must cause them, or if they are only words', () => {
     const log = [
       'java.net.ConnectException: Connection refused\n\tat Peer.dial(Peer.java:3)',

@@ -188,6 +188,7 @@ function logPatternFinding(message: Message, { dir, history }: LoggedRun): Findi
     about: { title: 'a node reported a fatal error' },
     message: `${mention(message)}. The system declares lines that match ${pattern} to be violations.`,
     evidence: { type: 'crash', node, what, lastLines: [why], ...defined({ why, logFile, event }) } satisfies CrashEvidence,
+    ...(atMs !== undefined && { when: { fromMs: atMs, toMs: atMs } }),
   };
 }
 
