@@ -28,6 +28,8 @@ const parameters = {
   // Otherwise a secondary waits more than 10 s for a partitioned primary before it replicates from the new one.
   oplogNetworkTimeoutBufferSeconds: 1,
   oplogFetcherSteadyStateMaxFetcherRestarts: 0,
+  // Otherwise it waits 60 s for a new sync source that is cut off before its first answer.
+  oplogInitialFindMaxSeconds: 10,
   diagnosticDataCollectionEnabled: false,
 };
 
