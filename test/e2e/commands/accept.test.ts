@@ -1,5 +1,5 @@
 /** `faultline accept` after each kind of result. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { makeFolder, runCli } from '../support/test-cli.ts';
@@ -47,6 +47,22 @@ it('makes a campaign pass, and adds nothing twice', async () => {
   expect(read('s.yaml')).toBe(edited);
   const [, command = ''] = /again +npx faultline (.*)\n$/.exec(stdout) ?? [];
   expect((await cli(...command.split(' '))).code).toBe(0);
+});
+
+it('leaves the suite of another project alone, but takes results that were copied', async () => {
+  const [mine, other] = [join(folder.path, 'mine'), join(folder.path, 'other')];
+  for (const project of [mine, other]) {
+    mkdirSync(project);
+    writeFileSync(join(project, 's.yaml'), suite);
+  }
+  await runCli(other, 'run', 's.yaml', ...options, '--seed', '1');
+  const refused = await runCli(mine, 'accept', '../other/results', '--reason', 'later');
+  expect(refused).toMatchObject({ code: 254, stderr: expect.stringContaining('belong to ../other/s.yaml') });
+  expect(read('mine/s.yaml')).toBe(suite);
+
+  renameSync(join(other, 'results'), join(folder.path, 'downloaded'));
+  expect((await runCli(mine, 'accept', '../downloaded', '--reason', 'later', '--no-simulate')).code).toBe(0);
+  expect(read('mine/s.yaml')).toContain('append-durability');
 });
 
 it('takes the shards of a campaign, leaves controls alone, and names a missed limit', async () => {

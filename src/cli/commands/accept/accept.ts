@@ -45,7 +45,7 @@ export async function accept(references: readonly string[], flags: AcceptFlags):
   if (result.command === undefined || failed.every(({ findings = [] }) => findings.length === 0))
     return print(describeAcceptance({ result: result.name, added: [], rest, notes: [] }));
 
-  const file = chooseKnownFile(flags.known, result.command);
+  const file = chooseKnownFile(flags.known, result.command, failed.find(({ dir }) => dir !== undefined)?.dir);
   const entries = new NewEntries(readKnownFile(file), reason);
   entries.addRecorded(result, failed);
   const notes = entries.count === 0 ? [] : await followRuns(failed, entries, flags);

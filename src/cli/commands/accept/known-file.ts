@@ -15,7 +15,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import { badInput, FaultlineError, type KnownFinding, messageOf, orUndefined } from '../../../core/index.ts';
 import { isInlineEntry, knownFilesOf, type StoredCommand } from '../../../report/index.ts';
 import { temporaryBeside } from '../../../store/index.ts';
@@ -26,8 +26,8 @@ const FILE_MIB_MAX = 1;
 /** As many as Linux follows. */
 const LINKS_MAX = 40;
 
-/** `given`: the value of `--known`. Throws bad input if no file of the user's is meant. */
-export function chooseKnownFile(given: string | undefined, command: StoredCommand): string {
+/** `given`: the value of `--known`. `stored`: a path among the results. Throws bad input if no file of the user's is meant. */
+export function chooseKnownFile(given: string | undefined, command: StoredCommand, stored?: string): string {
   if (given !== undefined) {
     if (given === '' || isInlineEntry(given)) throw badInput('bad-known-file', `--known: expected the name of a file, got "${given}"`);
     if (isShipped(given))
@@ -40,7 +40,17 @@ export function chooseKnownFile(given: string | undefined, command: StoredComman
   if (file === undefined) throw noFile('expected a suite of your own for the entries, got a run without one');
   if (another !== undefined) throw noFile(`expected one file for the entries, got a run with ${files.join(' and ')}`);
   if (!existsSync(file)) throw noFile(`expected to be in the folder in which the run was started, got one without its ${file}`);
+  const nearest = stored === undefined ? undefined : findAbove(resolve(stored), file);
+  if (nearest !== undefined && !isSameFile(nearest, file))
+    throw noFile(`expected to be in the folder in which the run was started, got results that belong to ${relative('', nearest)}`);
   return file;
+}
+
+/** Two projects may name their suites alike. Results are mostly below the folder of theirs. */
+function findAbove(path: string, file: string): string | undefined {
+  const folder = dirname(path);
+  if (folder === path) return undefined;
+  return existsSync(resolve(folder, file)) ? resolve(folder, file) : findAbove(folder, file);
 }
 
 function noFile(problem: string): Error {
