@@ -12,10 +12,12 @@ interface World {
   /** Whether faults of links and disks meet anything. */
   isBusy: boolean;
   edition?: 1 | 2;
+  /** Whether no write succeeds while syncs are slow. */
+  isOverloaded?: boolean;
 }
 
 /** Every 400 ms, the next node enters a new epoch, and then leads and takes the writes. */
-function play(name: string, { isBusy, edition = 2 }: World) {
+function play(name: string, { isBusy, edition = 2, isOverloaded = false }: World) {
   const epoch = () => Math.floor(run.nowMs / TERM_MS);
   // The others follow the leader a moment later.
   const epochOf = (node: string) => (node === leader() ? epoch() : Math.floor((run.nowMs - 20) / TERM_MS));
@@ -23,6 +25,8 @@ function play(name: string, { isBusy, edition = 2 }: World) {
   const acknowledgedAtMs = new Map([['n1', 0]]);
   acknowledgedAtMs.get = (node) => (node === leader() ? run.nowMs : undefined);
   const writes = new Map([['put', new Map([['n1', Number.POSITIVE_INFINITY]])]]);
+  const allWrites = writes.values.bind(writes);
+  writes.values = () => (isOverloaded && run.steps.at(-1)?.kind === 'slow-disk' ? new Map().values() : allWrites());
   // Only the first compaction is answered.
   const react = ({ kind }: FaultStep) => {
     const isUnanswered = String(kind) === 'vacuum' && run.steps.filter((step) => step.kind === kind).length > 1;
@@ -44,7 +48,8 @@ function play(name: string, { isBusy, edition = 2 }: World) {
   const { scenario } = registry.find((each) => each.scenario.name === name) ?? expect.fail(name);
   run.playFirst(scenario as FullScenario<never>);
   const { results, goals } = run.verdict();
-  return { result: results.find((each) => each.scenario === name), goals: goals.filter(({ id }) => id?.startsWith(name)) };
+  const result = results.find((each) => each.scenario === name);
+  return { result, goals: goals.filter(({ id }) => id?.startsWith(name)), durationMs: run.nowMs };
 }
 
 it.each([
@@ -65,6 +70,14 @@ it.each(['split-vote', 'late-votes', 'voter-restarts'])('sees the situation of %
   const { result, goals } = play(name, { isBusy: true });
   expect(result).toMatchObject({ state: 'tested', situation: { isSeen: true } });
   expect(describeUntested(goals)).toBeUndefined();
+});
+
+it('ends the slow syncs of unsynced-ack soon if they overload the system, and names its situation', () => {
+  const { result, durationMs } = play('unsynced-ack', { isBusy: true, isOverloaded: true });
+  expect(result).toMatchObject({ state: 'tested', situation: { isSeen: false, lack: 'no write was acknowledged while syncs were slow' } });
+  expect(durationMs).toBeLessThan(15_000);
+  expect(play('unsynced-ack', { isBusy: true }).result).toMatchObject({ situation: { isSeen: true } });
+  expect(play('unsynced-ack', { isBusy: true, isOverloaded: true, edition: 1 }).result?.state).toBe('not-triggered');
 });
 
 it('names the situation of candidate-restarts if no candidate is ever ahead of the others', () => {

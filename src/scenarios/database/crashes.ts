@@ -24,12 +24,14 @@ const SYNCS_PER_FAILOVER = 4;
 /** Stretches a compaction, so that a crash can fall between two of its syncs. */
 const SLOW_SYNC_MS = 40;
 const MISSED_WRITES = 10;
+/** Slow syncs can overload a correct system. It then answers no write while they last, and all that time is its downtime. */
+const SLOW_WRITE_WAIT_MS = 4000;
 
 export const unsyncedAck: FullScenario<ServiceView> = {
   name: 'unsynced-ack',
   description:
     'While syncs are slow, all nodes lose power just after a write was acknowledged. Its key is read before any further write. Shows answers that come before the disk, also on a single node.',
-  situation: 'a sync is delayed before the power is cut',
+  situation: 'a sync is delayed, and a write is acknowledged, before the power is cut',
   uses: [],
   usesAnyFault: true,
   unavailable(_service, view) {
@@ -43,13 +45,13 @@ export const unsyncedAck: FullScenario<ServiceView> = {
     const situation = new Situation(context);
     const slowDisks: (InjectedFault | undefined)[] = [];
     const latencyMs = nodes.length === 1 ? HELD_SYNC_MS : Math.min(HELD_SYNC_MS, Math.ceil(failoverMs / SYNCS_PER_FAILOVER));
+    let hasWrittenSlowly = false;
     for (let count = 0; count < CRASH_COUNT; count += 1) {
       const calmMs = view.nowMs();
       yield* context.until(() => view.hasWrittenSince(calmMs));
       const slow = yield* slowSyncs('all', latencyMs, context);
       slowDisks.push(slow);
-      const slowMs = view.nowMs();
-      yield* context.until(() => view.hasWrittenSince(slowMs));
+      if (yield* awaitSlowWrite(nodes, context, situation)) hasWrittenSlowly = true;
       const pause = view.allows('pause-load')
         ? yield* context.inject({ kind: 'pause-load', target: 'all' }, { mayBeIdle: true })
         : undefined;
@@ -60,9 +62,19 @@ export const unsyncedAck: FullScenario<ServiceView> = {
       if (pause !== undefined) yield* context.heal(pause);
     }
     situation.require(situation.met(slowDisks, 'no sync was delayed'));
+    situation.require(unless(() => hasWrittenSlowly, 'no write was acknowledged while syncs were slow'));
     return situation.result;
   },
 };
+
+/** Returns whether a write was acknowledged. At a low rate, the first one may be long in coming, so its time counts from then. */
+function* awaitSlowWrite(nodes: readonly NodeId[], context: FullScenarioContext, situation: Situation): ScenarioSteps<boolean> {
+  const sinceMs = context.view.nowMs();
+  const hasWritten = (): boolean => context.view.hasWrittenSince(sinceMs);
+  const sentCount = situation.counter('writes', nodes);
+  yield* context.until(() => hasWritten() || sentCount() > 0);
+  return hasWritten() || (yield* context.waitFor(hasWritten, SLOW_WRITE_WAIT_MS));
+}
 
 export function faultsOfUnsyncedAck({ mayStopAll, canCutPower }: FaultShape): string[] {
   return mayStopAll && canCutPower ? ['slow-disk', 'power-cut-all', 'pause-load'] : [];
