@@ -44,7 +44,8 @@ export function withCircumstances(results: Results, record: RecordOfRun): Result
     record,
   );
   return mapFindings(dated, (finding, checker) => {
-    const explained = { ...withBeforeDifference(finding, checker, record), ...defined({ cause: causes.of(finding) }) };
+    const withCause = { ...withBeforeDifference(finding, checker, record), ...defined({ cause: causes.of(finding) }) };
+    const explained = withScenarios(withCause, checker, record);
     return withAdviceOnZeros(withFittingAdvice(explained, record.faults), record.plan, record.history, record.faults);
   });
 }
@@ -62,10 +63,14 @@ function withDate(finding: Finding, checker: string, record: RecordOfRun): Findi
   const leaderAt = (atMs: Ms): NodeId | undefined => latestLeader(statuses?.at(atMs, faults) ?? [])?.node;
   const when = finding.when ?? dateFinding(finding, checker, { history, leaderAt, fellBehindAtMs: () => statuses?.fellBehindAtMs() });
   if (when === undefined) return finding;
-  const scenarios = scenariosOf({ checker, finding }, when, record.scenarios ?? [], faults);
   const states = statesOf(finding, when.toMs, checker, record).filter(({ nodes }) => nodes.length > 0);
   const title = checker === 'liveness' ? describeLackOfLeader(finding, when.toMs, record) : undefined;
-  return { ...finding, ...defined({ title }), when, ...(scenarios.length > 0 && { scenarios }), ...(states.length > 0 && { states }) };
+  return { ...finding, ...defined({ title }), when, ...(states.length > 0 && { states }) };
+}
+
+function withScenarios(finding: Finding, checker: string, { scenarios: played = [], faults }: RecordOfRun): Finding {
+  const scenarios = finding.when === undefined ? [] : scenariosOf({ checker, finding }, finding.when, played, faults);
+  return scenarios.length === 0 ? finding : { ...finding, scenarios };
 }
 
 /** Only the run itself knew which faults and log lines stand for snapshots, so a later check keeps what the run has counted. */

@@ -30,3 +30,18 @@ it.each(['no-convergence', 'core-stuck'])('%s of a stuck node is in the scenario
   const found = { checker: 'liveness', finding: { rule, message: '', evidence: { stuckNode: 'n2' } } };
   expect(scenariosOf(found, { fromMs: 990, toMs: 1490 }, results, faults)).toEqual([{ name: 'first' }]);
 });
+
+it('a finding with a proven cause is only in the scenario of that fault', () => {
+  const results: ScenarioResult[] = [
+    { scenario: 'first', state: 'tested', detail: '', spans: [{ fromMs: 1000, toMs: 2000 }] },
+    { scenario: 'second', state: 'tested', detail: '', spans: [{ fromMs: 2000, toMs: 5000 }] },
+  ];
+  const faults = [
+    { id: 'f1', scenario: 'first', beganAtMs: 1100, endedAtMs: 1500 },
+    { id: 'f2', scenario: 'second', beganAtMs: 2100, endedAtMs: 2500 },
+  ] as FaultReport[];
+  const namesOf = (more: object) =>
+    scenariosOf({ checker: 'c', finding: { rule: 'r', message: '', ...more } }, { fromMs: 1000, toMs: 3000 }, results, faults);
+  expect(namesOf({})).toEqual([{ name: 'first' }, { name: 'second' }]);
+  expect(namesOf({ cause: { clause: 'before all nodes lost power', faults: ['f1'] } })).toEqual([{ name: 'first' }]);
+});

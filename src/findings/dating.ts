@@ -153,15 +153,15 @@ function withoutLatest(scenarios: FindingScenario[]): FindingScenario[] {
 }
 
 /**
- * The faults of that time. An application's query may come long after its calls, so its checker has named the faults on their path.
- * Then only those count.
+ * The faults of that time, or only those of the finding's cause. An application's query may come long after its calls, so its checker has
+ * named the faults on their path. Then only those count.
  */
 function findSuspectFaults(finding: Finding, span: Span, faults: readonly FaultReport[]): FaultReport[] {
   const active = faults.filter(({ beganAtMs, endedAtMs = Infinity }) => {
     return beganAtMs !== undefined && overlap({ fromMs: beganAtMs, toMs: endedAtMs }, span);
   });
-  if (finding.invariant === undefined) return active;
-  const ofCalls = (readAs(operations, finding)?.operations ?? []).flatMap((call) => citedFaultsOf(call) ?? []);
+  const calls = finding.invariant === undefined ? [] : (readAs(operations, finding)?.operations ?? []);
+  const ofCalls = calls.flatMap((call) => citedFaultsOf(call) ?? []);
   const ids = finding.cause?.faults ?? ofCalls.flatMap(({ during, later }) => [...during, ...later]).map(({ id }) => id);
   const named = active.filter(({ id }) => ids.includes(id));
   return named.length > 0 ? named : active;

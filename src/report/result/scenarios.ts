@@ -52,7 +52,7 @@ export function playedScenarios(run: Recorded): PlayedScenario[] {
   const firstFinding = run.results === undefined ? run.leading : failingFindings({ results: run.results })[0];
   const soundUntilMs = firstFinding?.when?.toMs ?? Infinity;
   return [...groupBy(inOrder, ({ scenario }) => scenario)].map(([name, results]) => {
-    const headline = findings.find(({ scenarios = [] }) => scenarios.includes(name))?.headline;
+    const headline = headlineIn(name, findings);
     return {
       name,
       ...judgeScenario(results, headline, soundUntilMs),
@@ -67,11 +67,25 @@ export function hasFailed({ scenario, place, didNotRecover }: ScenarioResult, ru
   return didNotRecover === true || named.some((each) => each.name === scenario && each.place === place);
 }
 
-function datedHeadlines({ results, findings = [] }: Recorded): readonly Pick<DistinctFinding, 'headline' | 'scenarios'>[] {
+interface DatedHeadline extends Pick<DistinctFinding, 'headline' | 'scenarios'> {
+  /** It happened in only one of its scenarios, and the record does not show in which. */
+  readonly isUncertain?: boolean;
+}
+
+function headlineIn(name: string, findings: readonly DatedHeadline[]): string | undefined {
+  const named = findings.filter(({ scenarios = [] }) => scenarios.includes(name));
+  const certain = named.find(({ isUncertain }) => isUncertain !== true);
+  if (certain !== undefined || named[0] === undefined) return certain?.headline;
+  const { headline, scenarios = [] } = named[0];
+  return `${headline} (here, or in ${scenarios.filter((other) => other !== name).join(' or ')})`;
+}
+
+function datedHeadlines({ results, findings = [] }: Recorded): readonly DatedHeadline[] {
   if (results === undefined) return findings;
   return failingFindings({ results }).map((finding) => ({
     headline: describeFinding(finding),
     scenarios: (finding.scenarios ?? []).map(({ name }) => name),
+    isUncertain: (finding.scenarios ?? []).length > 1,
   }));
 }
 
