@@ -41,6 +41,15 @@ describe('the goals of a campaign', () => {
     expect(goals?.map(({ evidence }) => evidence)).toEqual(['seed 1: f1', 'seed 2: f2']);
   });
 
+  it('are no reason for the outcome of an entry with a violation', () => {
+    const tally = new GoalTally();
+    const run = { seed: 1, goals: [kill('db')], checkers: {}, ops: { ok: 1, fail: 0, info: 0 }, faults: [], reproduce: '' };
+    tally.add({ ...run, plan: 'a', outcome: 'violation' });
+    tally.add({ ...run, plan: 'b', outcome: 'inconclusive', vacuous: true });
+    expect(tally.describeOpen()).toEqual(['no run of b has shown that db is killed under load']);
+    expect(tally.list()).toHaveLength(2);
+  });
+
   it('stay open if no run meets them', () => {
     const result = campaign(['a', kill('api', 'f1'), kill('db')], ['a', kill('db')]);
     expect(result.outcome).toBe('inconclusive');

@@ -6,9 +6,11 @@ import { type Goal, isCutShort, isMet, openGoals, type RunSummary, testOfSituati
 
 export class GoalTally {
   readonly #goals = new Map<string, { readonly entry: string; readonly goal: Goal }>();
+  readonly #violatedEntries = new Set<string>();
 
   add(run: RunSummary): void {
     const { plan: entry = '', seed, goals = [] } = run;
+    if (run.outcome === 'violation') this.#violatedEntries.add(entry);
     // The rest of the run might have met its other goals, and it is inconclusive in any case.
     for (const goal of isCutShort(run) ? goals.filter(isMet) : goals) {
       if (goal.place === undefined && goal.scenario === undefined && goal.isShared !== true) continue;
@@ -26,15 +28,16 @@ export class GoalTally {
     );
   }
 
-  /** A sentence for each required goal that no run of its entry has met. */
+  /** A sentence for each required goal that no run of its entry has met. A violation ends a run's faults early, so its entry gets none. */
   describeOpen(): string[] {
-    return this.#listed().flatMap(({ entry, goal }) =>
+    const listed = this.#listed().filter(({ isViolated }) => !isViolated);
+    return listed.flatMap(({ entry, goal }) =>
       openGoals([goal]).map(({ what }) => `no run${entry === undefined ? '' : ` of ${entry}`} has shown that ${what}`),
     );
   }
 
   /** `entry` is absent if the goal is clear without it. */
-  #listed(): { readonly entry?: string; readonly goal: Goal }[] {
+  #listed(): { readonly entry?: string; readonly goal: Goal; readonly isViolated: boolean }[] {
     const known = [...this.#goals.values()];
     // The goal of a scenario has no place if a run could not begin it. Another run may have.
     const placed = known.filter(({ goal }) => goal.place !== undefined && goal.scenario !== undefined);
@@ -42,7 +45,11 @@ export class GoalTally {
     const all = known.filter(({ entry, goal }) => goal.place !== undefined || !begun.has(`${entry} ${goal.scenario}`));
     const isOneEntry = all.every(({ entry }) => entry === all[0]?.entry);
     const namesEntry = (entry: string, goal: Goal): boolean => entry === goal.scenario || goal.test === testOfSituation(entry);
-    return all.map(({ entry, goal }) => (isOneEntry || namesEntry(entry, goal) ? { goal } : { entry, goal }));
+    return all.map(({ entry, goal }) => ({
+      ...(!isOneEntry && !namesEntry(entry, goal) && { entry }),
+      goal,
+      isViolated: this.#violatedEntries.has(entry),
+    }));
   }
 }
 

@@ -21,7 +21,7 @@ export interface RunGroup {
   readonly run: RunSummary;
   /** Which of that run's `stories` tells it. */
   readonly position: number;
-  /** The listed runs, each with the headline of its own finding. */
+  /** The listed runs, each with the headline of its first finding in the group. */
   readonly runs: ReadonlyMap<RunSummary, string>;
   /** Number of runs, with those that are not listed. */
   readonly count: number;
@@ -83,8 +83,9 @@ function joinConsequences(lists: readonly (readonly Occurrence[])[]): Occurrence
 function groupOf(occurrences: readonly Occurrence[], beyond: CampaignDocument['beyond']): RunGroup {
   const example = bestExample(occurrences);
   const { run, position, findings } = example;
-  const runs = new Map<RunSummary, string>();
-  for (const each of occurrences) getOrInsert(runs, each.run, () => headlineOf(each));
+  const firstOfRun = new Map<RunSummary, Occurrence>();
+  for (const each of occurrences) if (each.position < (firstOfRun.get(each.run)?.position ?? Infinity)) firstOfRun.set(each.run, each);
+  const runs = new Map([...firstOfRun].map(([each, first]) => [each, headlineOf(first)]));
   const resultKeys = new Set(occurrences.flatMap((each) => (each.position === 0 ? resultKey(each.run) : [])));
   const unlistedCount = [...resultKeys].reduce((sum, key) => sum + (beyond?.results.get(key) ?? 0), 0);
   const ofAllRuns = [...findings, ...occurrences.flatMap((each) => (each.findings === findings ? [] : each.findings))];

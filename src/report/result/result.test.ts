@@ -77,6 +77,20 @@ describe('a later finding', () => {
   });
 });
 
+it('says of a scenario that a finding may have happened in another one, unless it has a finding of its own', () => {
+  const vague = { ...broken(100, 'a'), when: { fromMs: 100, toMs: 1500 }, scenarios: [{ name: 'first' }, { name: 'second' }] };
+  const remarks = playedScenarios(verdictWith({ rules: [vague, broken(1600, 'b')] })).map(({ remark }) => remark);
+  expect(remarks).toEqual(['n1 broke a (here, or in second)', 'n1 broke b', undefined]);
+});
+
+it('names a run by its first finding, also if a later one leads the group', () => {
+  const both = verdictWith({ rules: [broken(100, 'a'), broken(200, 'b'), broken(300, 'c')] });
+  const apart = verdictWith({ rules: [broken(100, 'c'), broken(1200, 'a')] });
+  const [problem, ...others] = problemsOf(makeCampaign('violation', [summaryOf(both, 1), summaryOf(apart, 2)]));
+  expect(others).toEqual([]);
+  expect([...(problem?.runs.values() ?? [])]).toEqual(['n1 broke a', 'n1 broke c']);
+});
+
 describe('a broken rule, and crashes in a later scenario', () => {
   const verdict = verdictWith({ rules: [broken(100, 'a')], crashes: [crashOf(2100, 'n2'), crashOf(2200, 'n1'), crashOf(2300, 'n3')] });
   const crash = 'A node crashed: n2 exited with code 2: panic: bad log';

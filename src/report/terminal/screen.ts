@@ -122,7 +122,9 @@ function firstRows({ kind, lines }: Block, rowCount: number): string[] {
     if (room <= 0 || (hasWholeLines && countScreenRows([line]) > room)) break;
     taken.push(cutLine(line, room, SCREEN_COLUMNS));
   }
-  return taken;
+  // A line that announces a list may be left without it.
+  const last = taken.length < lines.length ? taken.pop() : undefined;
+  return last === undefined ? taken : [...taken, last.replace(/:$/, '')];
 }
 
 function countScreenRows(lines: readonly string[]): number {

@@ -38,7 +38,7 @@ describe('the note of a run', () => {
       const faults = [{ ...fault('in-force'), target: plan.system.nodes, beganAtMs }];
       return buildVerdict({ ...base, plan: { ...plan, aims }, history, results, faults, isDurabilityAssumed }).note;
     };
-    expect(noteOf(true, 1000)).toMatch(/^f1 stopped all nodes.*declare `durable: false`$/);
+    expect(noteOf(true, 1000)).toMatch(/^f1 \(\S+\) stopped all nodes.*declare `durable: false`$/);
     expect(noteOf(true, 3000)).toBeUndefined();
     expect(noteOf(false, 1000)).toBeUndefined();
   });

@@ -169,7 +169,7 @@ function durabilityRemarks(first: Finding | undefined, { isDurabilityAssumed, fa
   );
   if (outage === undefined) return [];
   return [
-    `${outage.id} stopped all nodes, because a checker implies \`durable: true\`. If the data is only in memory, declare \`durable: false\``,
+    `${outage.id} (${outage.kind}) stopped all nodes, because a checker implies \`durable: true\`. If the data is only in memory, declare \`durable: false\``,
   ];
 }
 
