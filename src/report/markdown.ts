@@ -50,7 +50,8 @@ import {
 const RUNS_MAX = 100;
 const LIMITS_MAX = 100;
 const PROBLEMS_MAX = 20;
-const RELATED_MAX = 20;
+/** A problem lists its possible consequences up to this length, so that a summary of one bug is read in two minutes. */
+const PROBLEM_WORDS_MAX = 290;
 const EXPLANATION_CHARS_MAX = 2000;
 
 const signs: Readonly<Record<RunState, string>> = {
@@ -108,17 +109,30 @@ function problemSection(problem: Problem): string[] {
   const { state, title, story, seenIn, related } = problem;
   const { harm, log } = story;
   const time = describeTime(story);
-  const others = related.slice(0, RELATED_MAX).map(({ headline }) => `- ${escapeMarkdown(oneLine(headline))}`);
-  if (related.length > others.length) others.push(`- and ${plural(related.length - others.length, 'more kind')}`);
-  return [
+  const told = [
     `### ${signs[state]} ${escapeMarkdown(oneLine(state === 'violation' ? story.headline : title))}`,
     escapeMarkdown(time === undefined ? `In ${seenIn}.` : `In ${seenIn}: ${time}.`),
     ...explanationParts(story),
     ...(harm === undefined ? [] : [`**${escapeMarkdown(oneLine(titleOfHarm(harm, story)))}**`, ...explanationParts(harm)]),
     ...(log.length === 0 ? [] : [codeBlock(log.join('\n'))]),
-    ...(others.length === 0 ? [] : ['Possible consequences:', others.join('\n')]),
-    commandBlock(problem),
   ];
+  const commands = commandBlock(problem);
+  return [...told, ...consequenceParts(related, PROBLEM_WORDS_MAX - countWords([...told, commands])), commands];
+}
+
+/** Those that have no room are counted. */
+function consequenceParts(related: Problem['related'], roomInWords: number): string[] {
+  if (related.length === 0) return [];
+  const lines = related.map(({ headline }) => `- ${escapeMarkdown(oneLine(headline))}`);
+  const firstLeftOut = lines.findIndex((_, i) => countWords(lines.slice(0, i + 1)) > roomInWords);
+  if (firstLeftOut === -1) return ['Possible consequences:', lines.join('\n')];
+  if (firstLeftOut === 0) return [`Possible consequences: ${plural(related.length, 'kind')} of findings.`];
+  const rest = `- and ${plural(related.length - firstLeftOut, 'more kind')}`;
+  return ['Possible consequences:', [...lines.slice(0, firstLeftOut), rest].join('\n')];
+}
+
+function countWords(texts: readonly string[]): number {
+  return texts.join(' ').match(/\S+/g)?.length ?? 0;
 }
 
 /** The path of the report, and the commands. */
@@ -138,7 +152,8 @@ function explanationParts({ steps, text }: Explanation): string[] {
 }
 
 function overviewSection({ label, lines: all, briefly: lines = all }: OverviewRow): string[] {
-  if (label === 'to accept') return [`**${label}**:`, codeBlock(lines.join('\n'))];
+  // Entries are of use only if all are there, so a long list is left to the command before it.
+  if (label === 'to accept') return [`**${label}**:`, codeBlock((lines.length < all.length ? all.slice(0, 1) : all).join('\n'))];
   if (label === 'downtime') return [`**${label}**: ${escapeMarkdown(lines.join('; '))}`];
   return [`**${label}**`, lines.map((line) => `- ${escapeMarkdown(line)}`).join('\n')];
 }

@@ -83,6 +83,16 @@ it('says of a scenario that a finding may have happened in another one, unless i
   expect(remarks).toEqual(['n1 broke a (here, or in second)', 'n1 broke b', undefined]);
 });
 
+it('keeps the Markdown of one bug short, and counts the consequences that it leaves out', () => {
+  const titleOf = (i: number) => `n1 broke the rule number ${i} of the many that follow from the first one`;
+  const verdict = verdictWith({ rules: Array.from({ length: 41 }, (_, i) => broken(100 + i, `r${i}`, { title: titleOf(i) })) });
+  const markdown = renderMarkdown(makeCampaign('violation', [summaryOf(verdict)]));
+  expect(markdown.split(/\s+/).length).toBeLessThanOrEqual(400);
+  const listedCount = markdown.match(/^- n1 broke/gm)?.length ?? 0;
+  expect(listedCount).toBeGreaterThan(5);
+  expect(markdown).toContain(`- and ${40 - listedCount} more kinds`);
+});
+
 it('names a run by its first finding, also if a later one leads the group', () => {
   const both = verdictWith({ rules: [broken(100, 'a'), broken(200, 'b'), broken(300, 'c')] });
   const apart = verdictWith({ rules: [broken(100, 'c'), broken(1200, 'a')] });
