@@ -69,6 +69,8 @@ const members = [primary, healthy, connecting].map(({ host }, _id) => ({ _id, ho
 await admin(primary, { replSetInitiate: { _id: 'stall', members } });
 await until('the first write', () => write(primary));
 await syncFrom(healthy, primary);
+// A secondary first probes a source over a pooled connection, which has a timeout. This round fills the pool.
+await syncFrom(connecting, primary);
 await syncFrom(connecting, healthy);
 
 if (!isControl) {
