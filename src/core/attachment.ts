@@ -23,6 +23,8 @@ export interface Attachment {
   readonly kill?: string;
   readonly start?: string;
   readonly logs?: string;
+  /** A manager stops and starts the nodes on purpose during faults. */
+  readonly plannedRestarts?: boolean;
   /** Empties the data of a workload that cannot have keys of its own. */
   readonly reset?: string;
   readonly faults: Readonly<Record<string, CommandFault>>;

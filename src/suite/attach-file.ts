@@ -94,6 +94,12 @@ const fileSchema = z.strictObject({
     .describe(
       "Follows the node's log from its end, like `tail -n 0 -F /var/log/db.log`, which enables `logPatterns`. A host cuts the lines at 4,000 bytes.",
     ),
+  plannedRestarts: z
+    .boolean()
+    .optional()
+    .describe(
+      'A manager, like Patroni, stops and starts nodes on purpose. A process that ends during a fault, or within 30 s after one, is then no crash, unless its log shows one.',
+    ),
   reset: command
     .optional()
     .describe(
@@ -132,14 +138,14 @@ export function parseAttachFile(text: string, file: string): Attachment {
   const nodes = parseAttachedNodes(given, problems);
   const faults = Object.entries(given.faults ?? {}).map(([name, fault]) => [name, faultOf(name, fault, problems)]);
   refuse(problems);
-  const { name, statusPort, exec, identity, pid, kill, start, logs, reset, moduleFaults = [] } = given;
+  const { name, statusPort, exec, identity, pid, kill, start, logs, plannedRestarts, reset, moduleFaults = [] } = given;
   return {
     file,
     folder: dirname(resolve(file)),
     name,
     nodes,
     isEndpoint: given.endpoint !== undefined,
-    ...defined({ statusPort, exec, identity, pid, kill, start, logs, reset }),
+    ...defined({ statusPort, exec, identity, pid, kill, start, logs, plannedRestarts, reset }),
     faults: Object.fromEntries(faults),
     moduleFaults,
   };

@@ -25,11 +25,8 @@ import type { NodeLog } from './node-log.ts';
 import { refusal } from './target.ts';
 
 const ASK_AGAIN_MS: Ms = 50;
-/** How often the host is asked for the process of a node that should run, and for that of a killed one. */
+/** How often the host is asked for the process of a node that should run, and for that of a killed or paused one. */
 const WATCH_MS = { up: 1000, down: 200 } as const;
-/** The pause at the start lasts this much, and several times as long as the node's answer took before. */
-const TRIAL_PAUSE_MS: Ms = 200;
-const TRIAL_PAUSE_ANSWERS = 4;
 
 export interface AttachedNodeContext {
   readonly attachment: Attachment;
@@ -46,17 +43,23 @@ export interface AttachedNodeContext {
   setRunning(node: NodeId, isRunning: boolean): void;
 }
 
+/** Where the process of a node is, and how it is controlled. */
+export interface RemoteProcess {
+  readonly host: Host;
+  readonly commands: NodeCommands;
+}
+
 export class AttachedNode {
   readonly name: NodeId;
   readonly log: NodeLog;
+  /** Undefined without `pid`. */
+  readonly remote: RemoteProcess | undefined;
   state: NodeState = 'down';
   boot = 0;
   /** How often something else has started the node while a fault held it down. */
   earlyReturnCount = 0;
   readonly #context: AttachedNodeContext;
   readonly #address: Address;
-  /** Undefined without `pid`. */
-  readonly #remote: { readonly host: Host; readonly commands: NodeCommands } | undefined;
   /** Undefined while it is not known. */
   #process: string | undefined;
   /** Counts our own changes of the process. An answer of the host from before one of them is out of date. */
@@ -74,7 +77,7 @@ export class AttachedNode {
     this.#address = address;
     this.#context = context;
     if (host !== undefined && pid !== undefined)
-      this.#remote = { host, commands: { node: name, pid, ...defined({ kill: own(attachment.kill), start: own(attachment.start) }) } };
+      this.remote = { host, commands: { node: name, pid, ...defined({ kill: own(attachment.kill), start: own(attachment.start) }) } };
   }
 
   /** Waits until the node answers, and finds its process. */
@@ -85,29 +88,12 @@ export class AttachedNode {
     if (failure !== undefined) {
       const advice =
         'Check its address and login, and that it runs: Faultline does not start it. A `ready` or `status` of the module that is a command or a function must dial `{host}` or `host`.';
-      throw refusal(`${attachment.file}: ${this.#title} did not answer ${withinBound(bound)}: ${failure.reason}. ${advice}`);
+      throw refusal(`${attachment.file}: ${this.title} did not answer ${withinBound(bound)}: ${failure.reason}. ${advice}`);
     }
-    if (this.#remote === undefined) return;
-    this.#process = await this.#remote.host.processOf(this.#remote.commands);
+    if (this.remote === undefined) return;
+    this.#process = await this.remote.host.processOf(this.remote.commands);
     if (this.#process === undefined)
-      throw refusal(`${attachment.file}: ${this.#title} answers, but \`pid\` names no running process on its host. Correct that command.`);
-  }
-
-  /** The mark is on the host, and writes go to the address. A pause that silences the address shows that both are the same node. */
-  async requireSameNode(): Promise<void> {
-    const { attachment, clock, probe } = this.#context;
-    if (this.#remote === undefined) return;
-    const { host, commands } = this.#remote;
-    const askedAtMs = clock.now();
-    await probe(this.name);
-    const pauseMs = Math.ceil(TRIAL_PAUSE_MS + TRIAL_PAUSE_ANSWERS * (clock.now() - askedAtMs));
-    await host.pause(commands);
-    const result = await probe(this.name, pauseMs);
-    await host.resume(commands);
-    if (!('answer' in result)) return;
-    const advice =
-      'So the address leads to another node or cluster than `exec`, or `pid` names another process, or `ready` and `status` of the module do not dial `{host}`. Nothing was written.';
-    throw refusal(`${attachment.file}: ${this.#title} answered while its process was paused. ${advice}`);
+      throw refusal(`${attachment.file}: ${this.title} answers, but \`pid\` names no running process on its host. Correct that command.`);
   }
 
   /** Undefined once the node has answered. */
@@ -157,7 +143,7 @@ export class AttachedNode {
         const times = { fromMs, allowedMs: readyTimeoutMs, waitedMs };
         for (const observer of [...observers]) observer.late?.({ ...this.#lastWords(), ...times, isReady, lastFailure });
       }
-      if (!isReady) throw new FaultlineError(notBack, `${this.#title} did not answer after its restart: ${lastFailure.reason}.`);
+      if (!isReady) throw new FaultlineError(notBack, `${this.title} did not answer after its restart: ${lastFailure.reason}.`);
       this.state = 'up';
     } finally {
       if (this.state !== 'up') this.state = 'down';
@@ -228,11 +214,11 @@ export class AttachedNode {
 
   #watchSoon(): void {
     const { clock, signal } = this.#context;
-    if (this.#remote === undefined || signal.aborted) return;
+    if (this.remote === undefined || signal.aborted) return;
     let waitedMs = 0;
     const tick = (): void => {
       waitedMs += WATCH_MS.down;
-      if (this.#isKilled || waitedMs >= WATCH_MS.up) void this.#look().then(() => this.#watchSoon());
+      if (this.#isKilled || this.state === 'paused' || waitedMs >= WATCH_MS.up) void this.#look().then(() => this.#watchSoon());
       else clock.timer(WATCH_MS.down, tick);
     };
     clock.timer(WATCH_MS.down, tick);
@@ -247,7 +233,8 @@ export class AttachedNode {
     let hasEnded = false;
     try {
       found = await host.processOf(commands);
-      if (this.#process !== undefined && found !== this.#process) hasEnded = !(await this.#isRunning(this.#process));
+      // The command `pid` may name nothing for a moment, as when its file is written anew.
+      if (this.#process !== undefined && found !== this.#process) hasEnded = !(await host.isRunning(this.name, this.#process));
     } catch {
       // A lost host is reported by its connection. A command that fails once says nothing about the node.
       return;
@@ -256,12 +243,6 @@ export class AttachedNode {
     if (this.#isKilled && found !== undefined) this.#returned();
     else if (this.state !== 'down' && hasEnded) this.#died();
     else this.#process ??= found;
-  }
-
-  /** The command `pid` may name nothing for a moment, as when its file is written anew. */
-  async #isRunning(process: string): Promise<boolean> {
-    const pid = `echo ${Number.parseInt(process, 10)}`;
-    return (await this.#requireRemote().host.processOf({ node: this.name, pid })) === process;
   }
 
   #returned(): void {
@@ -283,12 +264,12 @@ export class AttachedNode {
     return { node: this.name, boot: this.boot, lastLines: this.log.lastLines(), ...defined({ logFile }) };
   }
 
-  #requireRemote(): { readonly host: Host; readonly commands: NodeCommands } {
-    if (this.#remote !== undefined) return this.#remote;
+  #requireRemote(): RemoteProcess {
+    if (this.remote !== undefined) return this.remote;
     throw new TypeError(`Expected the command \`pid\` for ${this.name}.`);
   }
 
-  get #title(): string {
+  get title(): string {
     return `${this.name} at ${this.#address.host}:${this.#address.port}`;
   }
 }

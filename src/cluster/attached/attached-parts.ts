@@ -42,6 +42,7 @@ import { addressesToCut, HostCuts } from './cuts.ts';
 import { FaultCommands } from './fault-commands.ts';
 import type { Host } from './host/index.ts';
 import { NodeLog } from './node-log.ts';
+import { requireSameNode } from './same-node.ts';
 import { holdTarget, refusal } from './target.ts';
 
 const PREFIX_CHARS = 10;
@@ -163,6 +164,11 @@ export class AttachedParts {
     });
   }
 
+  #askIfReady(node: NodeId, timeoutMs?: Ms): Promise<ProbeResult> {
+    const { ready, status } = this.options.system.services[0].probes;
+    return this.probe(node, ready ?? status, timeoutMs);
+  }
+
   async #connect(): Promise<void> {
     const { attachment, runId, hasPartitions } = this.options;
     const failed = (error: Error): void => this.lose(error);
@@ -174,13 +180,13 @@ export class AttachedParts {
     const nodes = [...this.nodes.values()];
     await Promise.all([...nodes.map((node) => node.find()), this.#followLogs()]);
     for (const { log, name } of attachment.logs === undefined ? [] : nodes) log.open(`${name}, attached`);
-    for (const node of nodes) await node.requireSameNode();
+    for (const node of nodes)
+      await requireSameNode(node, { attachment, clock: this.clock, probe: (timeoutMs) => this.#askIfReady(node.name, timeoutMs) });
     await this.#openProxies();
   }
 
   #createNodes(): void {
     const { attachment, system, runFolder, readyTimeoutMs, filter } = this.options;
-    const { ready, status } = system.services[0].probes;
     const { clock, signal, outages, observers } = this;
     const context = {
       attachment,
@@ -190,7 +196,7 @@ export class AttachedParts {
       signal,
       outages,
       observers,
-      probe: (node: NodeId, timeoutMs?: Ms) => this.probe(node, ready ?? status, timeoutMs),
+      probe: (node: NodeId, timeoutMs?: Ms) => this.#askIfReady(node, timeoutMs),
       setRunning: (node: NodeId, isRunning: boolean) => this.proxies.setRunning(node, isRunning),
     };
     for (const [node, address] of Object.entries(attachment.nodes)) {

@@ -50,7 +50,7 @@ export function whyNoKills({ file, start }: Attachment): string | undefined {
   return start === undefined ? `kills need \`exec\`, \`pid\` and \`start\` in ${file}` : undefined;
 }
 
-/** Whether the harness knows of each new process of a node. A command may replace one at any time. */
-export function seesRestarts({ pid, faults }: Attachment): boolean {
-  return pid !== undefined && Object.keys(faults).length === 0;
+/** Whether the harness knows of each new process of a node. A command or a manager may replace one at any time. */
+export function seesRestarts({ pid, faults, plannedRestarts }: Attachment): boolean {
+  return pid !== undefined && plannedRestarts !== true && Object.keys(faults).length === 0;
 }

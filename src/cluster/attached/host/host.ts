@@ -125,6 +125,10 @@ class AgentHost implements Host {
     return answer.lines[0];
   }
 
+  async isRunning(node: string, process: string): Promise<boolean> {
+    return (await this.processOf({ node, pid: `echo ${Number.parseInt(process, 10)}` })) === process;
+  }
+
   async pause({ node, pid }: NodeCommands): Promise<void> {
     const key = this.#keyOf(node);
     await this.#inTurn(key, async () => {

@@ -55,6 +55,8 @@ export interface Host {
   readCounters(): Promise<Readonly<Record<string, number>>>;
   /** "pid:starttime" of the node's process, or undefined if the node is down. */
   processOf(commands: NodeCommands): Promise<string | undefined>;
+  /** Whether a process that `processOf` has named still runs, whatever `pid` prints. */
+  isRunning(node: string, process: string): Promise<boolean>;
   /** Resolves when every thread of the process and its descendants is stopped. Otherwise it resumes them, and rejects. */
   pause(commands: NodeCommands): Promise<void>;
   resume(commands: NodeCommands): Promise<void>;
