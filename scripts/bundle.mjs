@@ -96,6 +96,7 @@ const copied = [
   'nodes/adapters/pysyncobj/server.py',
   'src/cli/commands/init/templates',
   'src/cluster/attached/host/agent.sh',
+  'src/cluster/attached/host/container.sh',
   'src/cluster/local/call-filter.pl',
   'src/cluster/local/node-clocks.c',
   'src/cluster/local/try-mount.sh',

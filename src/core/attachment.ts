@@ -23,6 +23,8 @@ export interface Attachment {
   readonly kill?: string;
   readonly start?: string;
   readonly logs?: string;
+  /** Each node is a whole container. `pid`, `start` and by default `logs` are then the commands of its engine. */
+  readonly container?: AttachedContainer;
   /** A manager stops and starts the nodes on purpose during faults. */
   readonly plannedRestarts?: boolean;
   /** Empties the data of a workload that cannot have keys of its own. */
@@ -30,7 +32,21 @@ export interface Attachment {
   readonly faults: Readonly<Record<string, CommandFault>>;
   /** The faults of the system's module that may run. */
   readonly moduleFaults: readonly string[];
+  /** What the hosts have shown before the runs were planned. `repaired`: the nodes whose hosts had faults of an earlier run. */
+  readonly survey?: { readonly lacks?: HostLacks; readonly repaired?: readonly NodeId[]; readonly refusal?: Error };
 }
+
+export interface AttachedContainer {
+  /** A command that takes Docker's arguments. */
+  readonly engine: string;
+  /** With placeholders. */
+  readonly name: string;
+  /** False if the file has its own `logs`. */
+  readonly hasEngineLog: boolean;
+}
+
+/** Why the hosts cannot have a built-in fault that their file allows, as sentences with the remedy. */
+export type HostLacks = Readonly<Partial<Record<'partition' | 'pause' | 'kill', string>>>;
 
 /** A fault that consists of the user's commands. They run on this machine. */
 export interface CommandFault {

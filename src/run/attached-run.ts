@@ -4,8 +4,11 @@ import type { ServiceCredentials } from '../cluster/local/index.ts';
 import {
   type Attachment,
   attachmentCommands,
+  capitalize,
+  defined,
   type Goal,
   goal,
+  type HostLacks,
   linkRuleOf,
   type Plan,
   possibleFaults,
@@ -13,6 +16,8 @@ import {
 } from '../core/index.ts';
 import { findSecrets, isSecretName, type Secrets } from '../secrets/index.ts';
 import { blindCheckersOf } from './plan/attached-system.ts';
+
+const hostFaults = ['partition', 'pause', 'kill'] as const;
 
 interface AttachSettings {
   readonly plan: Plan;
@@ -32,7 +37,7 @@ export function attach(attachment: Attachment, { plan, secrets, credentials, ...
     seed: plan.seed,
     readyTimeoutMs: plan.phases.readyTimeoutMs,
     credentials: credentials.get(settings.system.services[0].name) ?? {},
-    hasPartitions: mayCutLinks(plan, attachment),
+    faults: builtInFaultsOf(plan),
     filter: (line) => secrets.maskLine(line),
   });
 }
@@ -47,10 +52,14 @@ function learnSecrets(attachment: Attachment, secrets: Secrets): void {
   }
 }
 
-/** The function of a module's fault may isolate a node. */
-function mayCutLinks(plan: Plan, { moduleFaults }: Attachment): boolean {
-  const hasCuts = possibleFaults(plan).some((step) => linkRuleOf(step)?.kind === 'drop');
-  return hasCuts || (plan.core?.cuts?.length ?? 0) > 0 || moduleFaults.length > 0;
+function builtInFaultsOf(plan: Plan): (keyof HostLacks)[] {
+  const steps = possibleFaults(plan);
+  const has = {
+    partition: steps.some((step) => linkRuleOf(step)?.kind === 'drop') || (plan.core?.cuts?.length ?? 0) > 0,
+    pause: steps.some(({ kind }) => kind === 'pause'),
+    kill: steps.some(({ kind }) => kind === 'kill'),
+  };
+  return hostFaults.filter((kind) => has[kind]);
 }
 
 /** Whether the check `crashes` has anything to look at. */
@@ -60,9 +69,14 @@ export function seesCrashes({ attachment, services }: ResolvedSystem, cluster: A
 }
 
 /** Open goals that no run on this cluster can meet, so that a pass names them. */
-export function attachedGoals(plan: Plan, system: ResolvedSystem, { file, pid }: Attachment): Goal[] {
+export function attachedGoals(plan: Plan, system: ResolvedSystem, { file, pid, survey }: Attachment, cluster?: AttachedCluster): Goal[] {
   const locally = 'Test these in a run without --attach';
+  const lacks = { ...survey?.lacks, ...defined({ partition: cluster?.doubtOfPartitions() }) };
   const lacked = [
+    ...hostFaults.flatMap((kind) => {
+      const why = lacks[kind];
+      return why === undefined ? [] : { test: `${kind}s`, lack: why, advice: capitalize(why) };
+    }),
     { test: 'faults of disks and clocks', lack: 'an attached cluster has none', advice: locally },
     ...(pid === undefined
       ? [{ test: 'exits of nodes', lack: 'the processes are not known', advice: `Give ${file} \`exec\` and \`pid\`` }]

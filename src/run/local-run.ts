@@ -285,7 +285,7 @@ class LocalRun {
 
   #goalsOfWorld(): Goal[] {
     const { plan, system } = this.#options;
-    if (system.attachment !== undefined) return attachedGoals(plan, system, system.attachment);
+    if (system.attachment !== undefined) return attachedGoals(plan, system, system.attachment, this.#attached);
     return this.#local === undefined ? [] : processGoals(this.#local, this.#bypass);
   }
 

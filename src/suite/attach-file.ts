@@ -32,13 +32,17 @@ const DEFAULT_WITHIN_MS: Ms = 10_000;
 const nodePattern = /^[A-Za-z][A-Za-z\d-]{0,31}$/;
 const hostPattern = /^[A-Za-z\d][A-Za-z\d_.-]{0,252}$/;
 const faultPattern = /^[a-z][a-z\d-]{0,62}$/;
+const containerPattern = /^(?:[A-Za-z\d]|\{(?:node|host|port)\})(?:[\w.-]|\{(?:node|host|port)\})*$/;
 const namePattern = /^[A-Za-z\d][\w.:@/-]{0,199}$/;
 
 const expectedCommand = "expected a command for sh, as a text (a word like 'true' needs quotes)";
 const command = z.string({ error: expectedCommand }).trim().min(1, { error: expectedCommand });
 const expectedAddress = 'expected HOST:PORT, like db1.test:2379 or [fd00::1]:2379';
 const address = z.string({ error: expectedAddress });
+const expectedContainer = "expected the name of a container, like app-{node}-1, or '{node}' in quotes";
 const expectedName = "expected the name in the target's mark, made of letters, digits and . _ - : @ /";
+
+const processKeys = ['pid', 'kill', 'start'] as const;
 
 const faultSchema = z.strictObject({
   begin: command.describe('Causes the fault. With a placeholder, it runs for each target node.'),
@@ -76,10 +80,20 @@ const fileSchema = z.strictObject({
     .max(PORT_MAX)
     .optional()
     .describe('The port that answers the probes `status` and `ready`, if it is not that of clients.'),
+  engine: command.optional().describe('The command of the engine that runs the containers, like `docker` or `podman`.'),
+  container: z
+    .string({ error: expectedContainer })
+    .regex(containerPattern, { error: expectedContainer })
+    .optional()
+    .describe(
+      "The name of a node's container, like `app-{node}-1`. It enables all built-in faults and logs, in place of `pid`, `kill` and `start`.",
+    ),
   exec: command
     .optional()
-    .describe('Runs its further arguments on the host of a node, and passes standard input on, like `ssh {host}`. It enables partitions.'),
-  identity: command.optional().describe('Prints the mark of consent. Required without `exec`.'),
+    .describe(
+      "Runs its further arguments on the host of a node, and passes standard input on, like `ssh {host}`. It enables partitions. With `container`, it leads to the engine's host, like `sudo`, which is this machine by default.",
+    ),
+  identity: command.optional().describe('Prints the mark of consent. Required without `exec` or `container`.'),
   pid: command
     .optional()
     .describe("Prints the pid of the node's process, or nothing if it is down. It enables pauses, and a finding if a node ends by itself."),
@@ -146,8 +160,19 @@ export function parseAttachFile(text: string, file: string): Attachment {
     nodes,
     isEndpoint: given.endpoint !== undefined,
     ...defined({ statusPort, exec, identity, pid, kill, start, logs, plannedRestarts, reset }),
+    ...containerCommands(given),
     faults: Object.fromEntries(faults),
     moduleFaults,
+  };
+}
+
+function containerCommands({ engine, container: name, logs }: AttachFile): Pick<Attachment, 'container' | 'pid' | 'start' | 'logs'> {
+  if (engine === undefined || name === undefined) return {};
+  return {
+    container: { engine, name, hasEngineLog: logs === undefined },
+    pid: `${engine} container inspect --format '{{.State.Pid}}' ${name}`,
+    start: `${engine} start ${name}`,
+    logs: logs ?? `${engine} logs --follow ${name}`,
   };
 }
 
@@ -168,15 +193,29 @@ function commandProblems(given: AttachFile): Problem[] {
     if (given[key] !== undefined && given[other] === undefined) problems.push(badValue([key], `expected \`${other}\` too: ${why}`));
   };
   need('exec', 'nodes', 'it runs commands on the host of each node');
-  for (const key of ['pid', 'kill', 'start'] as const)
-    need(key, 'exec', 'this command runs on the hosts. Without a shell there, use `faults`');
-  need('kill', 'start', "a killed node must come back. If a supervisor starts it again, write start: 'true'");
-  need('start', 'pid', 'a kill is proven by the end of that process');
-  if (given.exec === undefined && given.identity === undefined) {
-    const message = 'expected `identity` or `exec`: the target must consent by a mark. `identity` is a command that prints that mark';
+  need('engine', 'container', "it names each node's container, like app-{node}-1");
+  need('container', 'engine', 'write `engine: docker` or `engine: podman`');
+  need('container', 'nodes', 'each container is one node');
+  if (given.container === undefined) {
+    for (const key of processKeys) need(key, 'exec', 'this command runs on the hosts. Without a shell there, use `container` or `faults`');
+    need('kill', 'start', "a killed node must come back. If a supervisor starts it again, write start: 'true'");
+    need('start', 'pid', 'a kill is proven by the end of that process');
+  } else problems.push(...containerProblems(given));
+  if (given.exec === undefined && given.identity === undefined && (given.container ?? given.engine) === undefined) {
+    const message =
+      'expected `identity` or `exec`, or `container`: the target must consent by a mark. `identity` is a command that prints that mark';
     problems.push({ code: 'missing-key', path: [], message });
   }
   if (namesNode(given.reset)) problems.push(badValue(['reset'], 'expected a command without {node}, {host} and {port}: it runs once'));
+  return problems;
+}
+
+function containerProblems(given: AttachFile): Problem[] {
+  const { container, engine, exec, nodes = {} } = given;
+  const ofProcess = processKeys.filter((key) => given[key] !== undefined);
+  const problems = ofProcess.map((key) => badKey([key], 'expected no such command with `container`: the engine controls the process'));
+  if (Object.keys(nodes).length > 1 && ![container, engine, exec].some(namesNode))
+    problems.push(badValue(['container'], 'expected {node} in it: each node is a container of its own'));
   return problems;
 }
 

@@ -1,5 +1,6 @@
 /** `--attach`: reads its file, and refuses the options that need nodes of our own. */
 import { resolve } from 'node:path';
+import { surveyTarget } from '../../cluster/attached/index.ts';
 import { type Attachment, attachedWorld, badInput, kebabCase, type WorldName } from '../../core/index.ts';
 import { readAttachFile } from '../../suite/index.ts';
 import type { RunFlags } from './options.ts';
@@ -37,6 +38,12 @@ export function attachmentOf(flags: AttachFlags): Attachment | undefined {
   const attachment = read.get(resolve(file)) ?? readAttachFile(file);
   read.set(resolve(file), attachment);
   return attachment;
+}
+
+/** With the faults that its hosts allow. */
+export async function surveyedAttachmentOf(flags: AttachFlags): Promise<Attachment | undefined> {
+  const attachment = attachmentOf(flags);
+  return attachment && (await surveyTarget(attachment));
 }
 
 /** The world that the options choose; undefined if they leave it open. */

@@ -67,7 +67,7 @@ import {
   suiteWorldError,
   systemsOfSuite,
 } from '../../suite/index.ts';
-import { attachmentOf } from './attach.ts';
+import { attachmentOf, surveyedAttachmentOf } from './attach.ts';
 import { defaultSuite, withCheckableWorkload, withDefaultFaults, withOpenDefaults, withSuitableFaults } from './default-suite.ts';
 import { editionHintOf, withEdition } from './editions.ts';
 import { findingNamesOf } from './finding-names.ts';
@@ -211,9 +211,8 @@ async function openSubject(
   const system = flags.system === undefined ? undefined : await systemNamed(flags.system);
   const ofOption = system?.from === undefined ? [] : [system.from];
   const names = [...(system === undefined ? [] : [system.name]), ...(suite === undefined ? [] : systemsOfSuite(suite))];
-  const attachment = attachmentOf(flags);
   const opened = await openSystems([...ofOption, ...(suite === undefined ? [] : modulesOfSuite(suite))], names);
-  return { system, opened: withAttachment(opened, attachment) };
+  return { system, opened: withAttachment(opened, await surveyedAttachmentOf(flags)) };
 }
 
 function withAttachment(opened: OpenedSystems, attachment: Attachment | undefined): OpenedSystems {

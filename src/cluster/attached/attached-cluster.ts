@@ -21,6 +21,8 @@ export interface AttachedCluster extends RealCluster {
   loss(): Error | undefined;
   /** Whether the logs of all nodes were read until the end of the run. */
   hasWholeLogs(): boolean;
+  /** Set if the traffic between nodes may have passed the partitions of the run. A sentence with the remedy. */
+  doubtOfPartitions(): string | undefined;
 }
 
 /** Resolves once the target has consented and its nodes answer. If it rejects, nothing was written and nothing is held. */
@@ -84,6 +86,7 @@ export async function openAttachedCluster(options: AttachedOptions): Promise<Att
     logTimeOf: (node, line) => nodes.get(node)?.log.timeOf(line),
     remarks: () => attachmentRemarks(parts),
     loss: () => parts.loss,
+    doubtOfPartitions: () => parts.cuts?.doubt,
     hasWholeLogs: () => attachment.logs !== undefined && [...nodes.values()].every(({ log }) => log.endedBy === undefined),
     drive: (main, done) => drive.run((finish) => (parts.loss === undefined ? main(finish) : finish(parts.loss)), done),
     close: (done) => callBack(parts.close(), done),
@@ -163,12 +166,13 @@ function onNode<Result>(
   callBack(found === undefined ? Promise.reject(unknownNode(node, [...nodes.keys()])) : act(found), drive.bound(done));
 }
 
-function attachmentRemarks({ options: { attachment }, nodes, keyPrefix }: AttachedParts): string[] {
+function attachmentRemarks({ options: { attachment }, nodes, keyPrefix, repaired }: AttachedParts): string[] {
   const all = [...nodes.values()];
   const returned = all.filter(({ earlyReturnCount }) => earlyReturnCount > 0).map(({ name }) => name);
   const ofSupervisor = `something else started ${returned.join(', ')} again after a kill, which ended those faults early. For long outages, let \`kill\` stop the supervisor too`;
   return [
     `attached to ${attachment.name}; the run's keys and tables begin with ${keyPrefix}, and stay there`,
+    ...(repaired.length === 0 ? [] : [`an earlier run had left faults on ${repaired.join(', ')}, which were undone first`]),
     ...(returned.length === 0 ? [] : [ofSupervisor]),
     ...all.flatMap(({ name, log }) => (log.endedBy === undefined ? [] : `the log of ${name} is incomplete: \`logs\` ${log.endedBy}`)),
   ];

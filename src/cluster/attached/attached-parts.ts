@@ -7,6 +7,7 @@ import {
   type Attachment,
   commandForNode,
   FaultlineError,
+  type HostLacks,
   type Listening,
   type Ms,
   type NodeId,
@@ -38,12 +39,13 @@ import {
   targetHeld,
 } from '../local/index.ts';
 import { AttachedNode, asRefusal } from './attached-node.ts';
-import { addressesToCut, HostCuts } from './cuts.ts';
+import { type CutNode, HostCuts } from './cuts.ts';
 import { FaultCommands } from './fault-commands.ts';
 import type { Host } from './host/index.ts';
 import { NodeLog } from './node-log.ts';
 import { requireSameNode } from './same-node.ts';
-import { holdTarget, refusal } from './target.ts';
+import { findLacks } from './survey.ts';
+import { hasHosts, holdTarget, refusal } from './target.ts';
 
 const PREFIX_CHARS = 10;
 /** A command that follows a log may first print its last lines. They get this time, and are dropped. */
@@ -61,8 +63,8 @@ export interface AttachedOptions {
   readonly seed: number;
   readonly readyTimeoutMs: Ms;
   readonly credentials: Credentials;
-  /** Whether the run may cut links between nodes, so that the hosts must be able to. */
-  readonly hasPartitions: boolean;
+  /** The built-in faults that the plan may have, so that the hosts must allow them. */
+  readonly faults: readonly (keyof HostLacks)[];
   /** Masks secrets in a line of a log. */
   readonly filter: (line: string) => string;
 }
@@ -170,19 +172,61 @@ export class AttachedParts {
   }
 
   async #connect(): Promise<void> {
-    const { attachment, runId, hasPartitions } = this.options;
-    const failed = (error: Error): void => this.lose(error);
-    this.#hosts = await holdTarget({ attachment, runId, guard: this.guard, lost: failed });
-    const hosts = this.#hosts;
-    if (hasPartitions && hosts.size > 0)
-      this.cuts = new HostCuts({ table: this.table, hosts, addresses: addressesToCut(attachment, hosts), clock: this.clock, failed });
+    const { attachment, runId, faults } = this.options;
+    this.#hosts = await holdTarget({ attachment, runId, guard: this.guard, lost: (error) => this.lose(error) });
     this.#createNodes();
     const nodes = [...this.nodes.values()];
     await Promise.all([...nodes.map((node) => node.find()), this.#followLogs()]);
     for (const { log, name } of attachment.logs === undefined ? [] : nodes) log.open(`${name}, attached`);
-    for (const node of nodes)
-      await requireSameNode(node, { attachment, clock: this.clock, probe: (timeoutMs) => this.#askIfReady(node.name, timeoutMs) });
+    const lacks = await findLacks(attachment, this.#hosts);
+    const lack = faults.map((kind) => lacks[kind]).find((why) => why !== undefined);
+    if (lack !== undefined) throw refusal(`${attachment.file}: ${lack}. A default run leaves that fault out.`);
+    for (const node of nodes) {
+      const probe = (timeoutMs?: Ms): Promise<ProbeResult> => this.#askIfReady(node.name, timeoutMs);
+      await requireSameNode(node, { attachment, clock: this.clock, whyNoPause: lacks.pause, probe });
+    }
+    await this.#openCuts(lacks.partition);
+    this.#watchAddresses();
     await this.#openProxies();
+  }
+
+  /** The nodes whose hosts had faults of an earlier run. */
+  get repaired(): NodeId[] {
+    const bySurvey = this.options.attachment.survey?.repaired ?? [];
+    return [...this.#hosts].filter(([node, { wasRepaired }]) => wasRepaired || bySurvey.includes(node)).map(([node]) => node);
+  }
+
+  /** The function of a module's fault may isolate a node, although the plan has no partition. */
+  async #openCuts(lack: string | undefined): Promise<void> {
+    const { attachment, faults } = this.options;
+    const { table, clock } = this;
+    if (this.#hosts.size === 0 || (!faults.includes('partition') && attachment.moduleFaults.length === 0)) return;
+    if (lack !== undefined) {
+      const cutsNodes = (): boolean =>
+        table.cuts().some(({ links }) => links.some(({ from, to }) => this.nodes.has(from) && this.nodes.has(to)));
+      table.onChange(() => {
+        if (cutsNodes()) this.lose(refusal(`${attachment.file}: a fault of the module has isolated a node, but ${lack}.`));
+      });
+      return;
+    }
+    const nodes = new Map<NodeId, CutNode>();
+    for (const [node, host] of this.#hosts)
+      nodes.set(node, { host, commands: this.nodes.get(node)?.remote?.commands, clientPort: this.#portsOf(node).client });
+    this.cuts = await HostCuts.open({ table, nodes, clock, failed: (error) => this.lose(error) });
+  }
+
+  /** A node that has lost the address of the file would look as if it had never come back. */
+  #watchAddresses(): void {
+    const { file, nodes } = this.options.attachment;
+    for (const [node, host] of this.#hosts) {
+      const { host: name = '', port } = nodes[node] ?? {};
+      const hasAddress = (): boolean => host.addresses.includes(name) || host.published.some((published) => published.port === port);
+      if (!hasAddress()) continue;
+      const advice = `Give each container a fixed address or a fixed published port, and write that into ${file}`;
+      host.onRestart(() => {
+        if (!hasAddress()) this.lose(refusal(`${file}: the address of ${node} has changed at the start of its container. ${advice}.`));
+      });
+    }
   }
 
   #createNodes(): void {
@@ -296,10 +340,10 @@ export class AttachedParts {
 
 /** Hosts have a lock of their own. Without them, the guard holds the name of the target on this machine. */
 function openGuard({ attachment, runId, runFolder, isTemporary = false }: AttachedOptions, frozen: () => void): Promise<Guard> {
-  const { file, name, exec } = attachment;
+  const { file, name } = attachment;
   const folders = [join(runFolder, 'work')];
   return new Promise((resolve, reject) =>
-    startGuard({ runId, runFolder, isTemporary, folders, frozen, ...(exec === undefined && { holds: name }) }, (error, guard) => {
+    startGuard({ runId, runFolder, isTemporary, folders, frozen, ...(!hasHosts(attachment) && { holds: name }) }, (error, guard) => {
       if (guard !== undefined) resolve(guard);
       else if (error instanceof FaultlineError && error.code === targetHeld)
         reject(refusal(`${file}: another run on this machine holds ${name}. Wait for its end: two runs would see each other's faults.`));

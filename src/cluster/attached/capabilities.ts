@@ -1,6 +1,7 @@
-/** Which faults an attach file makes possible. This follows from the file alone, so a plan is made without contacting the cluster. */
-import { type Attachment, commandForNode, faultKindOf } from '../../core/index.ts';
+/** Which faults an attach file makes possible. This follows from the file, and from the survey of its hosts if there was one. */
+import { type Attachment, faultKindOf } from '../../core/index.ts';
 import type { Capabilities } from '../index.ts';
+import { hasHosts, hostKeyOf } from './target.ts';
 
 export const NO_DISKS = 'an attached cluster has no faults of disks';
 export const NO_CLOCKS = 'an attached cluster has no faults of clocks';
@@ -21,9 +22,10 @@ export function attachedCapabilities(attachment: Attachment): Capabilities {
 }
 
 function whyNot(kind: string, attachment: Attachment): string | undefined {
-  if (kind === 'partition') return whyNoPartitions(attachment);
-  if (kind === 'pause') return whyNoPauses(attachment);
-  if (kind === 'kill') return whyNoKills(attachment);
+  const { lacks = {} } = attachment.survey ?? {};
+  if (kind === 'partition') return whyNoPartitions(attachment) ?? lacks.partition;
+  if (kind === 'pause') return whyNoPauses(attachment) ?? lacks.pause;
+  if (kind === 'kill') return whyNoKills(attachment) ?? lacks.kill;
   if (kind === 'restart')
     return `an attached cluster has no graceful restarts. A command in \`faults\` of ${attachment.file} can restart a node`;
   const described = faultKindOf(kind);
@@ -33,10 +35,10 @@ function whyNot(kind: string, attachment: Attachment): string | undefined {
   return acts.on === 'clocks' ? NO_CLOCKS : NO_DISKS;
 }
 
-function whyNoPartitions(attachment: Attachment): string | undefined {
-  const { file, exec, nodes } = attachment;
-  if (exec === undefined) return `partitions need \`exec\` in ${file}`;
-  const hosts = Object.keys(nodes).map((node) => commandForNode(exec, attachment, node));
+export function whyNoPartitions(attachment: Attachment): string | undefined {
+  const { file, nodes } = attachment;
+  if (!hasHosts(attachment)) return `partitions need \`exec\` in ${file}`;
+  const hosts = Object.keys(nodes).map((node) => hostKeyOf(attachment, node));
   return new Set(hosts).size === hosts.length
     ? undefined
     : `partitions need a host for each node, and \`exec\` in ${file} leads to shared ones`;

@@ -16,7 +16,7 @@ export { usableCores } from './cores.ts';
 export { watchCpuWaits } from './cpu-waits.ts';
 export { callBack, createDrive, type Drive } from './drive.ts';
 export { diskLacks } from './fuse-disks.ts';
-export { type Guard, removeInside, startGuard, sweepRun, targetHeld } from './guard.ts';
+export { type Guard, noGuard, removeInside, startGuard, sweepRun, targetHeld } from './guard.ts';
 export { type LineProcess, startLineProcess } from './line-process.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
 export { openLogPart, readCrash, readLastLines } from './log-file.ts';

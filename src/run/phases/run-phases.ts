@@ -144,20 +144,24 @@ const JUST_ANSWERED_MS: Ms = 100;
 export function drivePhases(options: RunPhasesOptions, begun: (phases: RunPhases) => void, done: (result: RunPhasesResult) => void): void {
   const { cluster, recorder, monotonicStartMs } = options;
   let result: RunPhasesResult | undefined;
+  let phases: Phases | undefined;
   cluster.drive(
     (finish) => {
       recorder.nemesis('phase', { name: 'set-up', monotonicMs: monotonicStartMs });
-      begun(
-        new Phases(options, (ended) => {
-          result = ended;
-          finish();
-        }),
-      );
+      phases = new Phases(options, (ended) => {
+        result = ended;
+        finish();
+      });
+      begun(phases);
     },
     (error) => {
       // If the cluster itself failed, what the nodes did may be a consequence of that, so it says nothing about them.
       if (result !== undefined && error === undefined) done(result);
-      else done(brokenResult(error ?? 'the run ended without a result', 'the run did not come to its end'));
+      else
+        done({
+          ...brokenResult(error ?? 'the run ended without a result', 'the run did not come to its end'),
+          faults: phases?.begunFaults() ?? [],
+        });
     },
   );
 }
@@ -316,6 +320,12 @@ class Phases implements RunPhases {
     this.#watch.finished(node);
     const advice = `Give ${serviceOf(system, node).name} \`job: true\` if it runs once, or \`job: false\` if it must keep running.`;
     this.#finish(new FaultlineError(descriptionMistake, `${node} ended with exit code 0 after a fault. ${advice}`, { exitCode: 254 }));
+  }
+
+  begunFaults(): FaultReport[] {
+    const { plan, system } = this.#options;
+    const begun = this.#nemesis.reports().filter(({ beganAtMs }) => beganAtMs !== undefined);
+    return markedIfOutside(begun, plan, system);
   }
 
   #nodeReturned(node: NodeId): void {

@@ -2,10 +2,13 @@
 #
 # Three kinds of process run these functions:
 #
-#   the agent     The shell that `exec` starts. Its standard input is its script: first this text, then one call for each request.
+#   the agent     The shell that `exec` starts. Its standard input is its script: first this text, then one line for each request.
 #                 Once the host is open, the agent only writes files and starts jobs, so it always has time for a heartbeat.
 #   a job         Carries out one request, in a session of its own.
-#   the watchdog  Waits until the agent closes, dies or gets no heartbeat for a lease. Then it undoes everything and frees the lock.
+#   the watchdog  Waits until the agent closes, leaves or gets no heartbeat for a lease. Then it undoes everything and frees the lock.
+#
+# Each of them outlives its children. An orphan would become a child of process 1, which in a container may be the server under test, and
+# PostgreSQL takes a child that dies of a signal for a crashed backend.
 #
 # Each line for the harness is "@TOKEN@ ID line TEXT" or "@TOKEN@ ID end RESULT", where ID names the request. The results are worded in
 # errors.ts. A process is written as PID:STARTTIME, so that a reused pid is never taken for it.
@@ -21,9 +24,31 @@
 #   undo-pause-KEY               the processes that may be stopped
 #   undo-kill-KEY.start, ...     the node may be down, and these are its commands
 #
-# The harness sets $token and the limits in seconds: $lease_s, $signal_s and $start_s.
+# The harness sets $token and the limits in seconds: $lease_s, $signal_s and $start_s. For a container it appends container.sh, which
+# replaces some of these functions.
+
+PATH=$PATH:/usr/sbin:/sbin
 
 # ---- The agent ----
+
+# Carries out the requests. Unlike a shell that waits for more of its script, `read` lets a trap run.
+serve() {
+  trap leave HUP INT TERM PIPE
+  while IFS= read -r request; do eval "$request"; done
+  leave
+}
+
+# Lets the watchdog undo everything, and ends after it and all jobs.
+leave() {
+  trap : HUP INT TERM PIPE
+  if [ -n "$watchdog" ] && [ -e "$dir/active-$token" ]; then
+    rm -f "$dir/active-$token"
+    is_alive "$watchdog" || start_watchdog
+  fi
+  exec 8<&- 9<&-
+  until wait; do :; done
+  exit
+}
 
 # Reports the mark, and writes nothing. $2 is the command that prints it.
 read_mark() {
@@ -34,28 +59,29 @@ read_mark() {
 }
 
 check_tools() {
-  id=$1
-  PATH=$PATH:/usr/sbin:/sbin
+  id=$1 watchdog=
   for tool in flock setsid cat cp grep id ls mkdir mv rm sleep tail; do
     command -v $tool > /dev/null || { refuse no-tool $tool; return; }
   done
   sleep 0.001 2> /dev/null || { refuse no-tool 'a sleep that takes fractions of a second'; return; }
   identify $$ || { refuse no-tool /proc; return; }
   agent=$process
+  # Tells whether a host has restarted between two connections.
+  identify 1
+  say line "$process"
   say end ok
 }
 
-# Waits for a run that is ending, and refuses one whose heartbeats go on. $2 is the id of our run.
+# Waits for a run that is ending, and refuses one whose heartbeats go on. $2 is the id of our run, and $3 ends the name of $dir.
 take_lock() {
   id=$1
   user=$(id -u)
-  if [ "$user" = 0 ] && [ -w /run ]; then dir=/run/faultline; else dir=/tmp/faultline-$user; fi
+  if [ "$user" = 0 ] && [ -w /run ]; then dir=/run/faultline$3; else dir=/tmp/faultline-$user$3; fi
   read_clock
   began=$now ending_at=$now changes=0 last_beat=
-  # The lock on /proc needs no file, and is the same for all users. The lock on the folder matters if containers share that folder.
-  exec 8< /proc
   while :; do
-    if flock -n 8; then
+    if lock_for_all_users; then
+      # The lock on the folder matters if containers share that folder.
       make_folder || { refuse bad-folder "$dir"; return; }
       exec 9< "$dir"
       flock -n 9 && break
@@ -67,6 +93,18 @@ take_lock() {
   rm -f "$dir"/active-* "$dir/agent.sh" "$dir/closing"
   { printf '%s\n' "$2" > "$dir/run" && printf '%s\n' "$source" > "$dir/agent.sh"; } || { refuse bad-folder "$dir"; return; }
   say end ok
+}
+
+# The lock on /proc needs no file.
+lock_for_all_users() {
+  exec 8< /proc
+  flock -n 8
+}
+
+# The agent may still have these files open, if it waits for a frozen harness to read its output.
+free_locks() {
+  flock -u 9
+  flock -u 8
 }
 
 # The undo files are commands that we run, so no other user may be able to write them.
@@ -90,6 +128,7 @@ holder_may_end() {
 # Finishes what an earlier run has left, if its watchdog was killed too, and starts ours.
 activate() {
   id=$1
+  if exists "$dir"/undo-* || has_table < /dev/null; then say line repaired; fi
   problems=$(undo_all < /dev/null)
   [ -z "$problems" ] || { refuse left-over "$problems"; return; }
   beats=0
@@ -111,8 +150,7 @@ heartbeat() {
     echo $beats > "$dir/beat"
     if ! is_alive "$watchdog" && [ -e "$dir/active-$token" ]; then
       say end watchdog-died
-      start_watchdog
-      exit
+      leave
     fi
   fi
   # Makes the shell forget its finished jobs.
@@ -137,7 +175,7 @@ unwritable() {
 
 # The watchdog answers. From now on it alone holds the lock, so the lock is free when the answer arrives.
 close_host() {
-  echo "$1" > "$dir/closing" || exit
+  echo "$1" > "$dir/closing" || leave
   exec 8<&- 9<&-
 }
 
@@ -148,12 +186,16 @@ spawn() {
 
 # ---- Jobs ----
 
-# Arguments: the id of the request, the kind of job (act, follow or start-KEY), a function below, and its arguments.
+# What a shell of a job does at the signal of `kill_leaves`.
+end_after_children='wait; exit 1'
+
+# Arguments: the id of the request, the kind of job (act, kill, follow or start-KEY), a function below, and its arguments.
 # A job registers before it checks for `active`, and the watchdog removes `active` before it looks for jobs. So either the job does nothing,
 # or the watchdog finds it.
 run_job() {
   id=$1
   job=$dir/job-$token-$1
+  trap "$end_after_children" CONT
   identify $$
   echo "$process" > "$job.runs-$2" || { unwritable "$id"; return; }
   shift 2
@@ -172,6 +214,7 @@ fail() {
 
 # Ends the job $1, for which the harness waits no longer. A start command goes on, because it may be the node itself.
 cancel() {
+  kill_sessions "$dir/job-$token-$1".runs-kill
   end_sessions "$dir/job-$token-$1".runs-act
   end_shells "$dir/job-$token-$1".runs-start-*
   rm -f "$dir/job-$token-$1".*
@@ -182,12 +225,40 @@ check_nft() {
   said=$(nft -c -f "$job.rules" 2>&1) || fail nft-failed "$said"
 }
 
-# Prints IPv4 addresses as they are, and IPv6 addresses as 32 hexadecimal digits.
 list_addresses() {
-  grep -e '-- ' -e '/32 host LOCAL' /proc/net/fib_trie | while read -r first second _; do
+  print_addresses /proc/net
+}
+
+# Prints IPv4 addresses as they are, and IPv6 addresses as 32 hexadecimal digits. $1 is the folder of a network in /proc.
+print_addresses() {
+  grep -e '-- ' -e '/32 host LOCAL' "$1/fib_trie" | while read -r first second _; do
     if [ "$first" = /32 ]; then say line "$address"; else address=$second; fi
   done
-  cat /proc/net/if_inet6 2> /dev/null | while read -r address _; do say line "$address"; done
+  cat "$1/if_inet6" 2> /dev/null | while read -r address _; do say line "$address"; done
+}
+
+list_sockets() {
+  if [ -e "$job.pid" ]; then find_node && print_sockets_of "${node%:*}"; else print_sockets /proc/net; fi
+}
+
+# Prints the sockets in the network of the process $1, its user, and the files that it and its descendants have open, if we may see them.
+print_sockets_of() {
+  print_sockets "/proc/$1/net"
+  say line "$(grep -s '^Uid:' "/proc/$1/status")"
+  generation=$1
+  while [ -n "$generation" ]; do
+    for pid in $generation; do ls -l "/proc/$pid/fd" 2> /dev/null; done | grep -o 'socket:.[0-9]*' | relay
+    generation=$(find_children $generation)
+  done
+}
+
+# Leaves out the state 06, of connections that have ended.
+print_sockets() {
+  for protocol in tcp tcp6 udp udp6; do
+    grep -sv -e ' 06 0' -e local_address "$1/$protocol" | while read -r _ near far state _ _ _ owner _ inode _; do
+      say line "$protocol $near $far $state $owner $inode"
+    done
+  done
 }
 
 set_cuts() {
@@ -204,9 +275,21 @@ report_process() {
   find_node && say line "$node"
 }
 
+# Fails if the node cannot be paused.
+check_node() {
+  find_node && check_reach
+}
+
 pause_node() {
-  find_node && check_reach || return
-  stop_tree "$dir/undo-pause-$1" && return
+  find_node && check_reach && pause_tree "$1"
+}
+
+# Reports the pids, for the command that resumes them.
+pause_tree() {
+  if stop_tree "$dir/undo-pause-$1"; then
+    while read -r each; do say line "${each%:*}"; done < "$dir/undo-pause-$1"
+    return
+  fi
   resume_tree "$dir/undo-pause-$1"
   [ "$result" != ok ] || fail not-stopped "$moving"
 }
@@ -218,11 +301,14 @@ resume_node() {
 kill_node() {
   find_node || return
   [ -e "$job.kill" ] || check_reach || return
-  if [ -e "$job.start" ]; then
-    undo=$dir/undo-kill-$1
-    { cp "$job.name" "$undo.name" && cp "$job.pid" "$undo.pid" && mv "$job.start" "$undo.start"; } || { fail bad-folder "$dir"; return; }
-  fi
+  note_kill "$1" || return
   if [ -e "$job.kill" ]; then kill_by_command "$dir/undo-pause-$1"; else kill_tree "$dir/undo-pause-$1"; fi
+}
+
+note_kill() {
+  [ -e "$job.start" ] || return 0
+  undo=$dir/undo-kill-$1
+  { cp "$job.name" "$undo.name" && cp "$job.pid" "$undo.pid" && mv "$job.start" "$undo.start"; } || fail bad-folder "$dir"
 }
 
 # The tree is stopped first, so that no child escapes between our look and the signal. SIGKILL also ends a process that did not stop.
@@ -263,7 +349,7 @@ run_start() {
 
 follow_logs() {
   {
-    sh "$job.logs" 2>&1
+    sh -c "trap '$end_after_children' CONT; . \"\$0\"" "$job.logs" 2>&1
     echo $? > "$job.code"
   } | relay
   read -r code < "$job.code"
@@ -277,13 +363,13 @@ find_node() {
   case $printed in *[!0-9[:space:]]*) fail not-a-pid "$printed"; return ;; esac
   set -- $printed
   [ $# -le 1 ] || { fail several-pids "$*"; return; }
-  [ "${1:-0}" -ne 1 ] || { fail pid-1; return; }
   identify "${1:-0}" || { fail down; return; }
   node=$process
 }
 
 # Fails if we may not signal the node, or would signal ourselves with its descendants.
 check_reach() {
+  [ "${node%:*}" -ne 1 ] || { fail pid-1; return; }
   kill -0 "${node%:*}" 2> /dev/null || { fail not-permitted "${node%:*}"; return; }
   parent=$PPID
   while identify "$parent"; do
@@ -296,18 +382,17 @@ check_reach() {
 stop_tree() {
   generation=${node%:*} moving=
   while [ -n "$generation" ]; do
-    parents= pattern=
+    parents=
     for pid in $generation; do
       identify "$pid" || continue
       echo "$process" >> "$1" || { fail bad-folder "$dir"; return; }
       kill -STOP "$pid" 2> /dev/null
       parents="$parents $pid"
-      pattern="$pattern${pattern:+|}$pid"
     done
     [ -n "$parents" ] || break
     # After one wait in vain the pause has failed, and a kill needs no more.
     [ -n "$moving" ] || await "$signal_s" are_stopped $parents || moving=$parents
-    generation=$(find_pids status "^PPid:[[:space:]]*($pattern)\$")
+    generation=$(find_children $parents)
   done
   is_alive "$node" || { fail down; return; }
   [ -z "$moving" ]
@@ -339,19 +424,26 @@ watch_agent() {
   exec 2> /dev/null
   wait_for_end "$1"
   rm -f "$dir/active-$token"
+  messenger=
   if [ "$ending" != closed ]; then
-    # A write blocks if the harness is frozen, so another process does it. Some transports end with the agent, so the message goes first.
+    # A write blocks if the harness is frozen, so another process does it.
     id=0
     say end "$ending" 8<&- 9<&- &
+    identify $! && messenger=$process
     exec > /dev/null
-    sleep 0.05
-    if is_alive "$1"; then kill -KILL "${1%:*}"; fi
+    if is_alive "$1"; then kill -TERM "${1%:*}"; fi
   fi
   problems=$(undo_all)
   if [ -z "$problems" ]; then rm -rf "$dir"; fi
-  exec 9<&- 8<&-
-  [ "$ending" = closed ] || return 0
-  if [ -z "$problems" ]; then say end ok; else refuse not-undone "$problems"; fi
+  free_locks
+  if [ "$ending" != closed ]; then
+    await 1 are_gone $messenger || kill -KILL "${messenger%:*}"
+    wait
+  elif [ -z "$problems" ]; then
+    say end ok
+  else
+    refuse not-undone "$problems"
+  fi
 }
 
 # Sets $ending. For a request to close, it also sets $id.
@@ -363,7 +455,7 @@ wait_for_end() {
     ending=closed
     [ -s "$dir/closing" ] && read -r id < "$dir/closing" && return
     ending=agent-died
-    is_alive "$1" || return
+    is_alive "$1" && [ -e "$dir/active-$token" ] || return
     read_clock
     if read -r beat < "$dir/beat" && [ "$beat" != "$last_beat" ]; then
       last_beat=$beat
@@ -377,18 +469,40 @@ wait_for_end() {
 
 # Prints what could not be undone, and keeps those undo files for the next run. Jobs end first, so that none acts after its undo.
 undo_all() {
-  end_sessions "$dir"/job-*.runs-act || echo 'a command of a fault could not be ended, and may still take effect'
-  if [ -e "$dir/undo-cuts" ]; then
-    if said=$(nft 'add table inet faultline; delete table inet faultline' 2>&1); then
-      rm -f "$dir/undo-cuts"
-    else
-      echo "the nftables table \"inet faultline\" could not be deleted ($dir/undo-cuts): $said"
-    fi
-  fi
-  for file in "$dir"/undo-pause-*; do resume_tree "$file"; done
-  signal_sessions "$dir"/job-*.runs-follow
+  # An engine may carry out a request whose command was killed, so short jobs get time to finish.
+  await 3 jobs_are_gone "$dir"/job-*.runs-act
+  kill_sessions "$dir"/job-*.runs-kill && end_sessions "$dir"/job-*.runs-act ||
+    echo 'a command of a fault could not be ended, and may still take effect'
+  undo_cuts > /dev/null
+  undo_pauses
+  end_sessions "$dir"/job-*.runs-follow
   undo_kills
+  # The network of a container can be entered only while that runs.
+  undo_cuts
   rm -f "$dir"/job-*
+}
+
+# A table can outlive its undo file, as in a pod whose container has ended.
+undo_cuts() {
+  [ -e "$dir/undo-cuts" ] || has_table || return 0
+  if said=$(nft 'add table inet faultline; delete table inet faultline' 2>&1); then
+    rm -f "$dir/undo-cuts"
+  else
+    echo "the rules of a partition could not be deleted ($dir/undo-cuts): $said. Run: $(nft_command) delete table inet faultline"
+  fi
+}
+
+has_table() {
+  nft list tables 2> /dev/null | grep -qx 'table inet faultline'
+}
+
+# How a person runs `nft` for this host.
+nft_command() {
+  echo nft
+}
+
+undo_pauses() {
+  for file in "$dir"/undo-pause-*; do resume_tree "$file"; done
 }
 
 # The nodes start at the same time, because the start command of one may wait for another.
@@ -401,10 +515,11 @@ undo_kills() {
   done
   await "$start_s" jobs_are_gone "$dir"/job-*.runs-undo "$dir"/job-*.runs-start-*
   end_shells "$dir"/job-*.runs-undo "$dir"/job-*.runs-start-*
+  wait
   for file in "$dir"/undo-kill-*.start; do
     [ -e "$file" ] || continue
     said=$(tail -n 5 "${file%.start}.out" 2> /dev/null)
-    echo "the start command of $(cat "${file%.start}.name") failed or did not end ($file)${said:+: }$said"
+    echo "the start command of $(cat "${file%.start}.name") failed or did not end${said:+: }$said. Run: sh $file"
   done
 }
 
@@ -415,15 +530,16 @@ start_again() {
   if run_start "$1" || identify "$(sh "$1.pid")"; then rm -f "$1".*; fi
 }
 
-# Kills all processes of the jobs in these files, and waits until they are gone.
+# Ends all processes of the jobs in these files, children first. A job that still goes on is killed at once.
 end_sessions() {
   find_sessions "$@"
-  await "$signal_s" kill_members
+  await 2 kill_leaves || await "$signal_s" kill_members
 }
 
-signal_sessions() {
+# For the user's command of a kill, which must not get to its next step.
+kill_sessions() {
   find_sessions "$@"
-  kill_members
+  await "$signal_s" kill_members
 }
 
 find_sessions() {
@@ -433,11 +549,27 @@ find_sessions() {
   done
 }
 
+# Sets $members to the processes of $sessions. Fails if there are none.
+find_members() {
+  [ -n "$sessions" ] || return 1
+  members=$(find_pids stat "\\) [^ZX] [0-9]+ [0-9]+ ($sessions) ")
+  [ -n "$members" ]
+}
+
+# Succeeds if $sessions had no member left. Kills those without children, while all are stopped so that none gets one.
+kill_leaves() {
+  find_members || return 0
+  kill -STOP $members 2> /dev/null
+  for member in $members; do
+    [ -n "$(find_children "$member")" ] || kill -KILL "$member" 2> /dev/null
+  done
+  kill -CONT $members 2> /dev/null
+  return 1
+}
+
 # Succeeds if $sessions had no member left. A job's shell dies first, so that it does not go on when its command has ended.
 kill_members() {
-  [ -n "$sessions" ] || return 0
-  members=$(find_pids stat "\\) [^ZX] [0-9]+ [0-9]+ ($sessions) ")
-  [ -n "$members" ] || return 0
+  find_members || return 0
   for member in $members; do
     case "|$sessions|" in *"|$member|"*) kill -KILL "-$member" 2> /dev/null ;; esac
   done
@@ -495,6 +627,12 @@ are_gone() {
   done
 }
 
+find_children() {
+  pattern=
+  for each in "$@"; do pattern="$pattern${pattern:+|}$each"; done
+  find_pids status "^PPid:[[:space:]]*($pattern)\$"
+}
+
 # Prints the pids whose file $1 in /proc has a line that matches $2.
 find_pids() {
   for found in $(grep -lsE "$2" /proc/[0-9]*/"$1"); do
@@ -526,9 +664,10 @@ read_clock() {
   now=$((${now%.*} * 100 + 1${now#*.} - 100))
 }
 
-# Only `spawn` passes arguments.
-if [ $# -gt 0 ]; then
+# The last line of the whole script, with its arguments. Only `spawn` passes some.
+dispatch() {
+  [ $# -gt 0 ] || return 0
   token=$1 dir=$2 lease_s=$3 signal_s=$4 start_s=$5
   shift 5
   "$@"
-fi
+}

@@ -6,8 +6,8 @@
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { errorCode, type FaultlineError } from '../../../core/index.ts';
-import { type Ending, hostClosed, hostLost, notStarted, unreachable } from './errors.ts';
+import { badInput, errorCode, type FaultlineError } from '../../../core/index.ts';
+import { type Ending, hostClosed, hostLost, type Loss, notStarted, unreachable } from './errors.ts';
 import { type HostSettings, LEASE_MS } from './types.ts';
 
 const TICK_MS = 500;
@@ -47,16 +47,16 @@ export class Connection {
   #lastHeartbeatMs = 0;
   /** When we last noticed that we had sent no heartbeat for a lease. */
   #stalledAtMs = Number.NEGATIVE_INFINITY;
-  #lost: ((error: Error) => void) | undefined;
+  #lost: ((loss: Loss) => void) | undefined;
   #failure: FaultlineError | undefined;
 
   constructor(settings: HostSettings) {
     this.#settings = settings;
-    const [program = '', ...args] = settings.exec;
+    const [program = 'sh', ...args] = [...settings.exec, 'sh'];
     // In a new session there is no terminal, so a prompt for a password fails instead of waiting. Nor may ssh open a window for it.
     const env = { SSH_ASKPASS_REQUIRE: 'never', ...process.env };
     try {
-      this.#child = spawn(program, [...args, 'sh'], { cwd: settings.cwd, env, detached: true });
+      this.#child = spawn(program, args, { cwd: settings.cwd, env, detached: true });
     } catch (error) {
       throw notStarted(settings, errorCode(error));
     }
@@ -105,7 +105,8 @@ export class Connection {
     this.#lastHeartbeatMs = performance.now();
   }
 
-  onLoss(lost: ((error: Error) => void) | undefined): void {
+  /** The listener is called after the open requests were rejected. */
+  onLoss(lost: ((loss: Loss) => void) | undefined): void {
     this.#lost = lost;
   }
 
@@ -115,9 +116,9 @@ export class Connection {
     return this.#exited;
   }
 
-  /** The braces keep a shell from running the beginning of a command whose rest never arrives. */
+  /** A command is one line. The braces keep a shell from running the beginning of one whose rest never arrives. */
   #send(command: string): void {
-    this.#child.stdin.write(`{ ${command}\n}\n`);
+    this.#child.stdin.write(`{ ${command}; }\n`);
   }
 
   #tick(): void {
@@ -187,7 +188,10 @@ export class Connection {
     // Some transports drop the watchdog's last message.
     this.#noteStall();
     const hasExpired = performance.now() - this.#stalledAtMs < 2 * LEASE_MS;
-    this.#finish(hostLost(this.#settings, hasExpired ? { type: 'expired' } : ending, this.#stderr));
+    if (this.#failure !== undefined) return;
+    const loss: Loss = { ending: hasExpired ? { type: 'expired' } : ending, stderr: this.#stderr };
+    this.#finish(hostLost(this.#settings, loss));
+    this.#lost?.(loss);
   }
 
   #finish(failure: FaultlineError): void {
@@ -198,7 +202,6 @@ export class Connection {
     this.#killLater();
     for (const request of this.#requests.values()) request.reject(failure);
     this.#requests.clear();
-    this.#lost?.(failure);
   }
 
   #killLater(): void {
@@ -217,4 +220,14 @@ export class Connection {
     }, EXIT_MS);
     child.on('exit', () => clearTimeout(timer));
   }
+}
+
+/** Defines the variable that `quote` needs. */
+export const DEFINE_NEWLINE = `newline=$(printf '\\n.'); newline=\${newline%.}`;
+
+/** One word of a shell, on one line, that stands for exactly this text. */
+export function quote(text: string): string {
+  if (text.includes('\0'))
+    throw badInput('bad-command', 'a name or a command for a host contains a NUL character, which no shell can pass on');
+  return `'${text.replaceAll("'", `'\\''`).replaceAll('\n', `'"$newline"'`)}'`;
 }

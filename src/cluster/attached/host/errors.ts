@@ -4,6 +4,7 @@ import { badInput, FaultlineError } from '../../../core/index.ts';
 import { type HostSettings, LEASE_MS } from './types.ts';
 
 export const MARK_FILE = '/etc/faultline-target';
+export const MARK_LABEL = 'faultline-target';
 
 const QUOTED_LINES_MAX = 5;
 const QUOTED_CHARACTERS_MAX = 300;
@@ -14,6 +15,11 @@ const MASKED_LENGTH_MIN = 6;
 export type Ending =
   | { readonly type: 'exit'; readonly code: number | null; readonly signal: string | null }
   | { readonly type: 'silent' | 'expired' | 'agent-died' | 'watchdog-died' };
+
+export interface Loss {
+  readonly ending: Ending;
+  readonly stderr: string;
+}
 
 /** A result of the agent other than `ok`, with its lines. */
 export interface Refusal {
@@ -59,9 +65,25 @@ export function wrongMark(settings: HostSettings, { result, lines }: Refusal, st
   );
 }
 
-export function hostLost(settings: HostSettings, ending: Ending, stderr: string): FaultlineError {
-  const seen = `${describeEnding(settings, ending)}. The host undoes its faults by itself${quoteStderr(settings, stderr)}`;
-  return new FaultlineError('host-lost', `lost ${settings.label}: ${seen}`);
+export function wrongLabel({ label, name }: HostSettings, found: string): FaultlineError {
+  const got =
+    found === '' ? `it has no label ${MARK_LABEL}` : `its label ${MARK_LABEL} is ${JSON.stringify(found.slice(0, QUOTED_CHARACTERS_MAX))}`;
+  const remedy = `If Faultline may break it, create it with the label ${MARK_LABEL}=${name}`;
+  return badInput('wrong-target', `${label} is not marked as ${JSON.stringify(name)}: ${got}. Nothing was changed. ${remedy}`);
+}
+
+/** `outlook`: sentences about the faults on the host. */
+export function hostLost(settings: HostSettings, { ending, stderr }: Loss, outlook?: string): FaultlineError {
+  const sentences = [describeEnding(settings, ending), ...(outlook === undefined ? [] : [outlook])];
+  return new FaultlineError(hostLostCode, `lost ${settings.label}: ${sentences.join('. ')}${quoteStderr(settings, stderr)}`);
+}
+
+export const hostLostCode = 'host-lost';
+
+/** Nobody can tell from here whether the watchdog of a lost host lives. `repairs`: the commands that undo its faults. */
+export function describeRepairs(repairs: readonly string[]): string {
+  if (repairs.length === 0) return 'No fault was active there';
+  return `If Faultline's watchdog there is gone too, its faults stay until the next run. To undo them now, run there: ${repairs.join('; ')}`;
 }
 
 export function hostClosed({ label }: HostSettings): FaultlineError {
@@ -73,17 +95,50 @@ export function timedOut({ label }: HostSettings, action: string, limitMs: numbe
   return new FaultlineError('host-timeout', `cannot ${action} on ${label}: no result within ${limitMs / 1000} s. ${remedy}`);
 }
 
-export function describeNftProblem({ label }: HostSettings, { result, lines }: Refusal): string {
-  if (result === 'no-nft') return `${label} has no \`nft\`, which partitions need. Install the package nftables there`;
-  const remedy = 'Let `exec` run as root, for example with `sudo`, and give a container the capability NET_ADMIN';
-  return `\`nft\`, which partitions need, does not work on ${label} (${lines[0] ?? result}). ${remedy}`;
+export function describeNftProblem({ label, container }: HostSettings, { result, lines }: Refusal): string {
+  const host = container === undefined ? label : "the engine's host";
+  switch (result) {
+    case 'no-nft':
+      return `${host} has no \`nft\`, which partitions need. Install the package nftables there`;
+    case 'no-nsenter':
+      return `${host} has no \`nsenter\`, which partitions need. Install the package util-linux there`;
+    case 'remote-engine':
+      return `partitions need the host of the engine, and ${label} runs on another machine. Let \`exec\` lead there, like \`ssh HOST sudo\``;
+    case 'host-network':
+      return `partitions need a network for each node, and ${label} has that of its host. Give it a network of its own`;
+    default: {
+      const remedy =
+        container === undefined
+          ? 'Let `exec` run as root, for example with `sudo`, and give a container the capability NET_ADMIN'
+          : 'It needs root or a rootless engine: add `exec: sudo`';
+      return `\`nft\`, which partitions need, does not work on ${label} (${lines[0] ?? result}). ${remedy}`;
+    }
+  }
+}
+
+/** Why signals or the engine cannot reach a node. Undefined for the results that are mistakes or failures. */
+export function describeReachProblem({ result, lines }: Refusal): string | undefined {
+  const detail = lines.join(' ').trim().slice(0, QUOTED_CHARACTERS_MAX);
+  switch (result) {
+    case 'pid-1':
+      return 'the node is process 1 of its container, which ignores signals from inside. Write `engine` and `container` in place of `exec` and `pid`';
+    case 'not-permitted':
+      return `the process ${detail} belongs to another user. Let \`exec\` run as that user, or as root`;
+    case 'no-pause':
+      return `the engine cannot pause the container (${detail}), and signals to its processes need root: add \`exec: sudo\``;
+    default:
+      return undefined;
+  }
 }
 
 /** `action` completes "cannot", like "pause n1". */
-export function refused({ label, runId }: HostSettings, action: string, { result, lines }: Refusal): FaultlineError {
+export function refused({ label, runId }: HostSettings, action: string, refusal: Refusal): FaultlineError {
+  const { result, lines } = refusal;
   const detail = lines.join(' ').trim().slice(0, QUOTED_CHARACTERS_MAX);
   const input = (code: string, reason: string): FaultlineError => badInput(code, `cannot ${action} on ${label}: ${reason}`);
   const failure = (code: string, reason: string): FaultlineError => new FaultlineError(code, `cannot ${action} on ${label}: ${reason}`);
+  const unreached = describeReachProblem(refusal);
+  if (unreached !== undefined) return input('not-permitted', unreached);
   switch (result) {
     case 'terminal':
       return input('host-unreachable', '`exec` opens a terminal, which changes the text that passes. Remove its option `-t`');
@@ -114,15 +169,12 @@ export function refused({ label, runId }: HostSettings, action: string, { result
         'bad-pid',
         `the command \`pid\` printed several pids (${detail}). Let it print only the main process, as \`pgrep -o\` does`,
       );
-    case 'pid-1':
-      return input(
-        'bad-pid',
-        'the node has pid 1, on which signals from inside its container have no effect. Start the container with `--init`, or the pod with `shareProcessNamespace`',
-      );
     case 'own-ancestor':
       return input('bad-pid', `the process ${detail} is an ancestor of Faultline's own shell. Let \`pid\` print the node's process`);
-    case 'not-permitted':
-      return input('not-permitted', `the process ${detail} belongs to another user. Let \`exec\` run as that user, or as root`);
+    case 'no-container':
+      return input('no-container', `the engine does not know it. Correct \`container\` or \`engine\`${quoteLines(lines)}`);
+    case 'engine-failed':
+      return failure('engine-failed', `the engine failed${quoteLines(lines)}`);
     case 'not-stopped':
       return failure(
         'pause-failed',
@@ -143,7 +195,7 @@ export function describeExit(result: string): string {
 }
 
 function repairAdvice(lines: readonly string[]): string {
-  return `Repair the host by hand, or delete the named file to give that undo up:${lines.map((line) => `\n  ${line}`).join('')}`;
+  return `Repair the host with the named command, or delete the named file to give that undo up:${lines.map((line) => `\n  ${line}`).join('')}`;
 }
 
 function describeEnding(settings: HostSettings, ending: Ending): string {
@@ -164,7 +216,7 @@ function describeEnding(settings: HostSettings, ending: Ending): string {
 }
 
 function quotedProgramName({ exec, program = exec[0] }: HostSettings): string {
-  return `\`${basename(program ?? '')}\``;
+  return `\`${basename(program ?? 'sh')}\``;
 }
 
 /** A program may repeat an argument that it does not understand, or only the value after its `=`. */

@@ -1,4 +1,5 @@
 /** What the attached cluster knows of a host. */
+import type { Address } from '../../../core/index.ts';
 
 /** After this long without a heartbeat a host undoes its faults, and after this long without an answer the harness gives it up. */
 export const LEASE_MS = 5000;
@@ -6,7 +7,10 @@ export const LEASE_MS = 5000;
 export interface HostSettings {
   /** For messages, like "the host of n1". */
   readonly label: string;
-  /** Runs its further arguments on the host and passes stdin on, like `['ssh', 'db1', 'sudo']`. Messages show only its first word. */
+  /**
+   * Runs its further arguments on the host and passes stdin on, like `['ssh', 'db1', 'sudo']`. Messages show only its first word. Empty for
+   * this machine.
+   */
   readonly exec: readonly string[];
   /** For messages, if a shell starts the user's program. Default: the first word of `exec`. */
   readonly program?: string;
@@ -14,8 +18,10 @@ export interface HostSettings {
   readonly cwd: string;
   /** What the mark must say. */
   readonly name: string;
-  /** A shell command on the host that prints the mark. Default: the content of /etc/faultline-target. */
+  /** A shell command on the host that prints the mark. Default: the content of /etc/faultline-target, or a container's label. */
   readonly identity?: string;
+  /** Set if the node is a whole container. `exec` then leads to the host of its engine. */
+  readonly container?: Container;
   readonly runId: string;
   /** Gets the pid of the local `exec` process, which leads its own process group. */
   readonly started?: (pid: number) => void;
@@ -23,7 +29,15 @@ export interface HostSettings {
   lost(error: Error): void;
 }
 
-/** Shell commands that run on the host. */
+export interface Container {
+  /** A shell command that takes Docker's arguments. */
+  readonly engine: string;
+  readonly name: string;
+  /** Whether `followLogs` reads the engine's log, in place of running its command. */
+  readonly hasEngineLog: boolean;
+}
+
+/** Shell commands that run on the host. A container needs none of them. */
 export interface NodeCommands {
   readonly node: string;
   /** Prints one pid, or nothing or 0 if the node is down. */
@@ -38,6 +52,35 @@ export interface Cut {
   readonly counter: string;
   /** IPv4 and IPv6 addresses. */
   readonly from: readonly string[];
+  /** The packets of `from` that the counter counts. Default: all. */
+  readonly counted?: CountedPackets;
+  /** Translated addresses that this host dials. The packets that come from them are dropped and counted. */
+  readonly fromEndpoints?: readonly Address[];
+  /** The same for the packets that go to them. */
+  readonly toEndpoints?: readonly Address[];
+}
+
+/** Packets to or from these ports. */
+export interface CountedPackets {
+  readonly tcpPorts: readonly number[];
+  readonly udpPorts: readonly number[];
+  /** Also those of every open TCP connection. */
+  readonly anyConnection: boolean;
+}
+
+export interface Socket {
+  readonly protocol: 'tcp' | 'udp';
+  readonly local: Address;
+  /** Undefined if it listens. */
+  readonly remote: Address | undefined;
+  /** Whether the node's process or a descendant holds it. Undefined if the node is not known. */
+  readonly isOwn: boolean | undefined;
+}
+
+/** Why a node cannot have a fault, as sentences with the remedy. */
+export interface NodeLacks {
+  readonly pause?: string;
+  readonly kill?: string;
 }
 
 /**
@@ -49,6 +92,16 @@ export interface Host {
   readonly nftProblem: string | undefined;
   /** The host's IPv4 and IPv6 addresses, without loopback. */
   readonly addresses: readonly string[];
+  /** Where the engine's host forwards connections to the container. */
+  readonly published: readonly Address[];
+  /** Whether faults of an earlier run were undone when the host was opened. */
+  readonly wasRepaired: boolean;
+  /** The listener is called when the host has started again. Its rules may be gone then, and its addresses new. */
+  onRestart(listener: () => void): void;
+  /** The sockets in the network of the node, or without one in that of the host. Empty if the node is down. */
+  sockets(commands?: NodeCommands): Promise<Socket[]>;
+  /** Rejects if the node is down. */
+  lacks(commands: NodeCommands): Promise<NodeLacks>;
   /** Atomically replaces our rules by ones that drop incoming packets from these addresses. Every cut that matches a packet counts it. */
   setCuts(cuts: readonly Cut[]): Promise<void>;
   /** The packets of each counter that any call of `setCuts` has named. */
