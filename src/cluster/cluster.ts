@@ -50,6 +50,10 @@ export interface Cluster {
   readonly commandFaults?: CommandFaults;
   /** Only if other machines carry out rules of `links`: calls back once they have confirmed all changes so far. */
   awaitLinks?(done: () => void): void;
+  /** Only if a manager may restart nodes because of faults: must be called before each fault begins, and when it has ended. */
+  noteFault?(fault: string, isActive: boolean): void;
+  /** Only if exits are noticed late: calls back once the observers know of each node that has ended by itself so far. */
+  awaitExits?(done: () => void): void;
   /** Calls back when the node can serve, or when a job has succeeded. It is an error to start a running node, or a `lost` node (code `node-lost`). */
   start(node: NodeId, options: StartOptions, done: (error: Error | undefined, started?: { readonly boot: number }) => void): void;
   /** Only for real processes: passes on each line of the nodes' logs, soon after it was written, until the returned function is called. */
@@ -121,7 +125,7 @@ export interface ClusterObserver {
   ended?(read: (node: NodeId, file: string) => Uint8Array | undefined, dataFolder?: (node: NodeId) => string | undefined): void;
   /** A node ended although the harness did not end it. This is a finding, unless a fault made its disk fail. */
   died?(death: NodeDeath): void;
-  /** Something else has started a killed node again. It stays `down` until it is started. */
+  /** Something else has started a killed node again, or has ended a paused process. The node stays `down` or `paused` until its fault ends. */
   returned?(node: NodeId): void;
   /** A node that may be a one-shot script has ended with exit code 0. It is `lost` from now on. */
   finished?(node: NodeId): void;
@@ -194,6 +198,8 @@ export interface NodeDeath {
   readonly explanation?: LogExplanation;
   /** Set if an uncaught error has ended it. */
   readonly uncaught?: UncaughtError;
+  /** A sentence for the finding, on how to declare that such an end is no crash. */
+  readonly hint?: string;
   /** It was not ready yet. */
   readonly isStarting?: true;
   /** Its `restart` would start it again, which this world cannot do. The run must fail with this error, unless it starts the node itself. */

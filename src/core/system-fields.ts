@@ -260,6 +260,11 @@ export interface ServiceObservation {
   readonly logPatterns?: readonly RegExp[];
   /** A line that some node logs when a follower has caught up by a snapshot. On real processes, it can stand in for `installedSnapshots` of a status. */
   readonly snapshotPattern?: RegExp;
+  /**
+   * A line that a node logs when it is asked to stop: `/received SIGTERM/`. On an [attached cluster](../guides/attach.md) with `logs`, a
+   * process that ends after such a line has not crashed, unless its log also shows a crash.
+   */
+  readonly stopPattern?: RegExp;
   /** Describes the message in one frame to rules and triggers; a `protocol` provides it. */
   describeFrame(payload: Uint8Array): SentFrame | undefined;
   /** The types of its messages, as `describeFrame` names them. The faults of `faultline sim` can then affect single types, so that votes or answers come late. */

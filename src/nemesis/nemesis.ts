@@ -83,7 +83,7 @@ export interface Nemesis {
    * Must be called when a node ends by itself. It stays down until the heal phase, or until the end of the fault that made its disk fail.
    */
   died(node: NodeId, diskFailed?: true): void;
-  /** Must be called when something else has started a killed node again. Ends its kills, so that they record the outage that was seen. */
+  /** Must be called when something else has replaced a killed or paused process. Ends those faults, so that they record the outage that was seen. */
   returned(node: NodeId): void;
   /** Takes the place of `died` if it returns true: the node may have been removed from the voters, and has exited on purpose. */
   acceptsExit(death: NodeDeath): boolean;
@@ -193,7 +193,8 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       keeper.died(node, diskFailed);
     },
     returned(node) {
-      for (const step of steps) if (stateUnder(step.report().kind) === 'down' && step.affected?.includes(node) === true) step.end();
+      const state = cluster.state(node);
+      for (const step of steps) if (stateUnder(step.report().kind) === state && step.affected?.includes(node) === true) step.end();
     },
     restart: (targets, done) => keeper.restart('control', targets, {}, () => done()),
     loadGate: context.loadGate,
@@ -363,7 +364,10 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     inRole: (role, service) => leaderships.of(service).inRole(role),
     resolved,
     can: (kind) => (Object.hasOwn(faults, kind) ? (cluster.capabilities.canOwn?.(kind) ?? true) : cluster.capabilities.can(kind)),
-    record: options.record,
+    record(f, value) {
+      if (f === 'fault-begin' || f === 'fault-end') cluster.noteFault?.(String(Object(value).id), f === 'fault-begin');
+      options.record(f, value);
+    },
     disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
     isIsolated: (node, id) =>
       steps.some((other) => {

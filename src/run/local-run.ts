@@ -63,6 +63,7 @@ import { drivePhases, type PhaseProgress, type RunPhases, type RunPhasesOptions 
 import { RunSystem } from './phases/run-system.ts';
 import { diskMethodOf } from './plan/power-cuts.ts';
 import { readOnlyOperations } from './plan/systems.ts';
+import { plannedRestartGoals } from './planned-restarts.ts';
 import { declarationsOf } from './record/declarations.ts';
 import { EndedScenarios } from './record/ended-scenarios.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
@@ -285,7 +286,8 @@ class LocalRun {
 
   #goalsOfWorld(): Goal[] {
     const { plan, system } = this.#options;
-    if (system.attachment !== undefined) return attachedGoals(plan, system, system.attachment, this.#attached);
+    if (system.attachment !== undefined)
+      return [...plannedRestartGoals(plan, system, this.#attached), ...attachedGoals(plan, system, system.attachment, this.#attached)];
     return this.#local === undefined ? [] : processGoals(this.#local, this.#bypass);
   }
 

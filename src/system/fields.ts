@@ -262,6 +262,7 @@ export const fieldGroups: Table = {
       ...yaml('patterns', "Regular expressions without slashes, like `['PANIC:']`. A line of its log that matches one is a violation."),
     },
     snapshotPattern: { schema: that('a regular expression like /applied snapshot/, which matches no empty line', isLinePattern) },
+    stopPattern: { schema: that('a regular expression like /received SIGTERM/, which matches no empty line', isLinePattern) },
     describeFrame: {
       ...returning(
         that('a value, not a promise', (value) => !isThenable(value)),

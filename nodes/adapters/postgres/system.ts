@@ -15,6 +15,8 @@ export const postgres: System = defineSystem({
   name: 'postgres',
   description: 'PostgreSQL, alone or with synchronous streaming standbys: the unmodified program `postgres` of your distribution.',
   logPatterns: [/\b(?:PANIC|TRAP): /, /was terminated by signal (?:4|6|7|8|11):/],
+  // The line "database system is shut down" would not do, because it also follows a failed start.
+  stopPattern: /\breceived (?:smart|fast|immediate) shutdown request\b/,
   config: { ...defaultConfig, ...database.config },
   consistency(settings) {
     const level = database.consistency(settings);

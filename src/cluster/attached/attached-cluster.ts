@@ -14,6 +14,7 @@ import {
 import type { AttachedNode } from './attached-node.ts';
 import { type AttachedOptions, AttachedParts } from './attached-parts.ts';
 import { attachedCapabilities, NO_CLOCKS, NO_DISKS, whyNoKills, whyNoPauses } from './capabilities.ts';
+import { describePlannedStops } from './planned-stops.ts';
 import { COMMAND_MAX_MS, refusal } from './target.ts';
 
 export interface AttachedCluster extends RealCluster {
@@ -23,6 +24,8 @@ export interface AttachedCluster extends RealCluster {
   hasWholeLogs(): boolean;
   /** Set if the traffic between nodes may have passed the partitions of the run. A sentence with the remedy. */
   doubtOfPartitions(): string | undefined;
+  /** Whether only `plannedRestarts` has excused the end of a process. */
+  hasUnprovenStops(): boolean;
 }
 
 /** Resolves once the target has consented and its nodes answer. If it rejects, nothing was written and nothing is held. */
@@ -52,6 +55,7 @@ export async function openAttachedCluster(options: AttachedOptions): Promise<Att
     boot: (node) => nodes.get(node)?.boot ?? 0,
     ...moduleCalls(parts),
     ...faultCalls(parts),
+    ...exitCalls(parts),
     connect(thread, node) {
       const connection = proxies.connect(thread, node);
       drive.closeAtFinish(connection);
@@ -156,6 +160,24 @@ function faultCalls({ drive, cuts, faultCommands, options }: AttachedParts): Pic
   };
 }
 
+function exitCalls(parts: AttachedParts): Pick<AttachedCluster, 'noteFault' | 'awaitExits' | 'hasUnprovenStops'> {
+  const { nodes, faultWindow, clock, drive } = parts;
+  const settleAll = (): Promise<unknown> => Promise.all([...nodes.values()].map((node) => node.settle()));
+  return {
+    noteFault(fault, isActive) {
+      if (!isActive) return faultWindow.end(fault);
+      // The fault must not excuse an end that came before it, and that no poll has seen yet.
+      if (!faultWindow.wasOpenSince(clock.now())) void settleAll();
+      faultWindow.begin(fault);
+    },
+    awaitExits(done) {
+      const answer = drive.bound(done);
+      callBack(settleAll(), () => answer());
+    },
+    hasUnprovenStops: () => [...nodes.values()].some(({ stopCounts }) => stopCounts.declared > 0),
+  };
+}
+
 function onNode<Result>(
   { nodes, drive }: AttachedParts,
   node: NodeId,
@@ -170,7 +192,9 @@ function attachmentRemarks({ options: { attachment }, nodes, keyPrefix, repaired
   const all = [...nodes.values()];
   const returned = all.filter(({ earlyReturnCount }) => earlyReturnCount > 0).map(({ name }) => name);
   const ofSupervisor = `something else started ${returned.join(', ')} again after a kill, which ended those faults early. For long outages, let \`kill\` stop the supervisor too`;
+  const ofManager = describePlannedStops(new Map(all.map(({ name, stopCounts }) => [name, stopCounts])), attachment);
   return [
+    ...(ofManager === undefined ? [] : [ofManager]),
     `attached to ${attachment.name}; the run's keys and tables begin with ${keyPrefix}, and stay there`,
     ...(repaired.length === 0 ? [] : [`an earlier run had left faults on ${repaired.join(', ')}, which were undone first`]),
     ...(returned.length === 0 ? [] : [ofSupervisor]),

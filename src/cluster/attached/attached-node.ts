@@ -1,6 +1,7 @@
 /**
  * One node of an attached cluster. The harness is not its parent, so it learns of an exit only by asking the host for the node's process,
- * and a supervisor may start the node again at any time.
+ * and a supervisor may start the node again at any time. After a planned stop the node stays `up`: its manager owes it a new process, and
+ * the checks of liveness expect its answers.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import {
@@ -12,6 +13,7 @@ import {
   Deadline,
   defined,
   FaultlineError,
+  type LogExplanation,
   type Ms,
   messageOf,
   type NodeId,
@@ -22,10 +24,11 @@ import { type ClusterObserver, type NodeState, notBack, type ProbeFailure } from
 import { type Outages, type ProbeResult, readyBound } from '../local/index.ts';
 import type { Host, NodeCommands } from './host/index.ts';
 import type { NodeLog } from './node-log.ts';
+import { allowsPlannedStops, type FaultWindow, LOG_LAG_MS, PlannedStops, type StopCounts } from './planned-stops.ts';
 import { refusal } from './target.ts';
 
 const ASK_AGAIN_MS: Ms = 50;
-/** How often the host is asked for the process of a node that should run, and for that of a killed or paused one. */
+/** How often the host is asked for the process of a node that should run, and for that of a killed, stopped or paused one. */
 const WATCH_MS = { up: 1000, down: 200 } as const;
 
 export interface AttachedNodeContext {
@@ -34,6 +37,8 @@ export interface AttachedNodeContext {
   /** Aborted when the cluster closes. */
   readonly signal: AbortSignal;
   readonly logPatterns?: readonly RegExp[] | undefined;
+  readonly stopPattern?: RegExp | undefined;
+  readonly faultWindow: FaultWindow;
   readonly readyTimeoutMs: Ms;
   readonly outages: Outages;
   readonly observers: ReadonlySet<ClusterObserver>;
@@ -49,6 +54,11 @@ export interface RemoteProcess {
   readonly commands: NodeCommands;
 }
 
+interface LastOutput {
+  readonly lastLines: readonly string[];
+  readonly explanation: LogExplanation;
+}
+
 export class AttachedNode {
   readonly name: NodeId;
   readonly log: NodeLog;
@@ -58,7 +68,9 @@ export class AttachedNode {
   boot = 0;
   /** How often something else has started the node while a fault held it down. */
   earlyReturnCount = 0;
+  readonly stopCounts: StopCounts = { logged: 0, declared: 0 };
   readonly #context: AttachedNodeContext;
+  readonly #stops: PlannedStops;
   readonly #address: Address;
   /** Undefined while it is not known. */
   #process: string | undefined;
@@ -67,6 +79,11 @@ export class AttachedNode {
   /** The changes that have not ended, and the user's commands that may replace the process. */
   #openChanges = 0;
   #isKilled = false;
+  /** The last question for the process. They take turns, so that each end is seen once. */
+  #lastLook: Promise<void> = Promise.resolve();
+  #lastLookAtMs: Ms = 0;
+  /** Resolves when each end that was seen has its verdict. */
+  #lastVerdict: Promise<void> = Promise.resolve();
 
   constructor(name: NodeId, address: Address, host: Host | undefined, log: NodeLog, context: AttachedNodeContext) {
     const { attachment } = context;
@@ -76,6 +93,11 @@ export class AttachedNode {
     this.log = log;
     this.#address = address;
     this.#context = context;
+    this.#stops = new PlannedStops(context);
+    log.watch((line) => {
+      // A manager may resume a paused process so that it can stop.
+      if (this.#stops.addLine(line)) context.outages.end(name);
+    });
     if (host !== undefined && pid !== undefined)
       this.remote = { host, commands: { node: name, pid, ...defined({ kill: own(attachment.kill), start: own(attachment.start) }) } };
   }
@@ -91,7 +113,7 @@ export class AttachedNode {
       throw refusal(`${attachment.file}: ${this.title} did not answer ${withinBound(bound)}: ${failure.reason}. ${advice}`);
     }
     if (this.remote === undefined) return;
-    this.#process = await this.remote.host.processOf(this.remote.commands);
+    this.#adopt(await this.remote.host.processOf(this.remote.commands));
     if (this.#process === undefined)
       throw refusal(`${attachment.file}: ${this.title} answers, but \`pid\` names no running process on its host. Correct that command.`);
   }
@@ -132,9 +154,10 @@ export class AttachedNode {
       await host.start(commands);
       const lastFailure = await this.awaitAnswer(readyBound(readyTimeoutMs, timeoutFactor));
       const isReady = lastFailure === undefined;
-      this.#process = await host.processOf(commands);
-      // Without a process, it is not known whether the command has started the node at all.
-      if (!isReady && this.#process === undefined) {
+      const { found, hasFailed } = await this.#askForProcess();
+      this.#adopt(found);
+      // Without a process, it is not known whether the command has started the node at all. A manager decides that by itself.
+      if (!isReady && found === undefined && !hasFailed && !this.#hasManager) {
         const advice = `Correct \`start\` in ${attachment.file}, or read on the host why the node ends.`;
         throw new FaultlineError('node-not-started', `${this.name} has no process, although it was to start again. ${advice}`);
       }
@@ -152,33 +175,55 @@ export class AttachedNode {
 
   async kill(): Promise<void> {
     const { host, commands } = this.#requireRemote();
-    // The kill would hide a crash after which a supervisor has just started the node again.
-    await this.#look();
-    await this.#inject(async () => {
-      await host.kill(commands);
+    const holdDown = (): void => {
       this.#context.outages.end(this.name);
       this.#context.setRunning(this.name, false);
       this.state = 'down';
       this.#isKilled = true;
-    });
+    };
+    const kill = async (): Promise<void> => {
+      await host.kill(commands);
+      this.#stops.endedByFault();
+      holdDown();
+    };
+    // The kill would hide a crash after which a supervisor has just started the node again.
+    await this.settle();
+    await this.#injectIntoProcess(kill, holdDown);
   }
 
   async pause(): Promise<void> {
+    const { attachment, stopPattern, outages } = this.#context;
     const { host, commands } = this.#requireRemote();
-    await this.#inject(async () => {
+    const pause = async (): Promise<void> => {
       await host.pause(commands);
-      this.#context.outages.begin(this.name, 'paused', 'stopped');
+      // A manager may resume the process to stop it, so an answer would not show that the pause has missed it.
+      if (attachment.plannedRestarts !== true) outages.begin(this.name, 'paused', 'stopped');
       this.state = 'paused';
+    };
+    if (allowsPlannedStops(attachment, stopPattern)) await this.settle();
+    await this.#injectIntoProcess(pause, () => {
+      this.state = 'down';
     });
   }
 
   async resume(): Promise<void> {
     const { host, commands } = this.#requireRemote();
+    await this.#lastVerdict;
     await this.#inject(async () => {
       this.#context.outages.end(this.name);
       await host.resume(commands);
       this.state = 'up';
     });
+  }
+
+  /** Resolves when an end of the process before this call has been seen and judged. */
+  async settle(): Promise<void> {
+    if (this.remote === undefined) return;
+    await this.#look();
+    for (let awaited: Promise<void> | undefined; awaited !== this.#lastVerdict; ) {
+      awaited = this.#lastVerdict;
+      await awaited;
+    }
   }
 
   /** Until the returned function is called, a command may end or replace the process, and that is no crash. */
@@ -188,8 +233,38 @@ export class AttachedNode {
     return () => {
       this.#openChanges -= 1;
       this.#changeCount += 1;
+      this.#stops.endedByFault();
       if (!this.#isKilled) this.#process = undefined;
     };
+  }
+
+  /**
+   * A fault may meet a node that its manager has stopped, and then waits for the next process. If none comes in time, `giveUp` must leave
+   * the node `down`, so that the fault counts as merged with that outage.
+   */
+  async #injectIntoProcess(act: () => Promise<void>, giveUp: () => void): Promise<void> {
+    const { clock, signal, readyTimeoutMs } = this.#context;
+    const deadline = new Deadline(clock, readyBound(readyTimeoutMs));
+    for (;;) {
+      const process = this.#process;
+      try {
+        return await this.#inject(act);
+      } catch (error) {
+        const isOfPid = error instanceof FaultlineError && (error.code === 'node-down' || error.code === 'bad-pid');
+        const hasMissedProcess = isOfPid || this.#process === undefined || this.#process !== process;
+        if (this.state === 'down' || !this.#hasManager || !hasMissedProcess) throw error;
+        if (deadline.isExpired()) {
+          giveUp();
+          throw error;
+        }
+      }
+      await delay(WATCH_MS.down, undefined, { signal });
+      await this.settle();
+    }
+  }
+
+  get #hasManager(): boolean {
+    return this.#context.attachment.plannedRestarts === true || this.stopCounts.logged > 0;
   }
 
   async #inject(act: () => Promise<void>): Promise<void> {
@@ -197,7 +272,7 @@ export class AttachedNode {
     try {
       await this.#change(act);
     } catch (error) {
-      await this.#look();
+      await this.settle();
       throw error;
     }
   }
@@ -218,31 +293,55 @@ export class AttachedNode {
     let waitedMs = 0;
     const tick = (): void => {
       waitedMs += WATCH_MS.down;
-      if (this.#isKilled || this.state === 'paused' || waitedMs >= WATCH_MS.up) void this.#look().then(() => this.#watchSoon());
+      const isAway = this.#isKilled || this.state === 'paused' || this.#process === undefined;
+      if (isAway || waitedMs >= WATCH_MS.up) void this.#look().then(() => this.#watchSoon());
       else clock.timer(WATCH_MS.down, tick);
     };
     clock.timer(WATCH_MS.down, tick);
   }
 
-  /** Reports a process that has ended by itself, and one that has replaced a killed one. */
-  async #look(): Promise<void> {
-    const { host, commands } = this.#requireRemote();
+  /** An end that it finds came between the last call and this one, so a fault that begins later is no excuse for it. */
+  #look(): Promise<void> {
+    const { clock, faultWindow } = this.#context;
+    const isDuringFaults = faultWindow.wasOpenSince(this.#lastLookAtMs);
+    this.#lastLookAtMs = clock.now();
+    this.#lastLook = this.#lastLook.then(() => this.#compareProcess(isDuringFaults));
+    return this.#lastLook;
+  }
+
+  /** Notices a process that has ended by itself, and one that has replaced a killed one. */
+  async #compareProcess(isDuringFaults: boolean): Promise<void> {
+    const { host } = this.#requireRemote();
     const changeCount = this.#changeCount;
+    const known = this.#process;
     if (this.#openChanges > 0) return;
-    let found: string | undefined;
-    let hasEnded = false;
-    try {
-      found = await host.processOf(commands);
-      // The command `pid` may name nothing for a moment, as when its file is written anew.
-      if (this.#process !== undefined && found !== this.#process) hasEnded = !(await host.isRunning(this.name, this.#process));
-    } catch {
-      // A lost host is reported by its connection. A command that fails once says nothing about the node.
-      return;
-    }
+    const { found } = await this.#askForProcess();
+    // The command `pid` may name nothing for a moment, as when its file is written anew.
+    const hasEnded = known !== undefined && found !== known && !(await host.isRunning(this.name, known).catch(() => true));
     if (changeCount !== this.#changeCount || this.#context.signal.aborted) return;
     if (this.#isKilled && found !== undefined) this.#returned();
-    else if (this.state !== 'down' && hasEnded) this.#died();
-    else this.#process ??= found;
+    if (this.state === 'down') return;
+    if (hasEnded) this.#ended(isDuringFaults);
+    if (hasEnded || known === undefined) this.#adopt(found);
+    else this.#stops.seen();
+  }
+
+  /**
+   * A lost host is reported by its connection. A command that fails once says nothing about the node: while PostgreSQL recovers in
+   * single-user mode, its pid file has a negative number.
+   */
+  async #askForProcess(): Promise<{ readonly found?: string | undefined; readonly hasFailed: boolean }> {
+    const { host, commands } = this.#requireRemote();
+    try {
+      return { found: await host.processOf(commands), hasFailed: false };
+    } catch {
+      return { hasFailed: true };
+    }
+  }
+
+  #adopt(process: string | undefined): void {
+    this.#process = process;
+    if (process !== undefined) this.#stops.found();
   }
 
   #returned(): void {
@@ -252,11 +351,41 @@ export class AttachedNode {
     for (const observer of [...this.#context.observers]) observer.returned?.(this.name);
   }
 
-  #died(): void {
+  /** Gives the verdict, after a wait for the last lines of the log if these matter. */
+  #ended(isDuringFaults: boolean): void {
+    const { attachment, signal, outages } = this.#context;
+    const { boot } = this;
+    const end = this.#stops.ended(isDuringFaults);
+    const wordsAtEnd = this.#explainEnd();
+    const awaitsLines = this.#stops.awaitsLines(end);
+    outages.end(this.name);
+    const conclude = (): void => {
+      // Without a late report of a crash, the later lines are those of the next process.
+      const words = awaitsLines && this.#stops.showsCrash(end) ? this.#explainEnd() : wordsAtEnd;
+      const verdict = this.#stops.judge(end);
+      const hint = `If its manager stops it on purpose during faults, write \`plannedRestarts: true\` in the attach file ${attachment.file}.`;
+      if (this.state === 'down' || this.boot !== boot) return;
+      if (verdict === 'logged' || verdict === 'declared') this.#stoppedAsPlanned(verdict);
+      else this.#died(words, verdict === 'declarable' ? hint : undefined);
+    };
+    const lag = awaitsLines ? delay(LOG_LAG_MS, undefined, { signal }).catch(() => {}) : undefined;
+    this.#lastVerdict = Promise.all([this.#lastVerdict, lag]).then(() => (signal.aborted ? undefined : conclude()));
+  }
+
+  #stoppedAsPlanned(evidence: keyof StopCounts): void {
+    this.stopCounts[evidence] += 1;
+    this.log.beginBoot();
+    if (this.state === 'paused') for (const observer of [...this.#context.observers]) observer.returned?.(this.name);
+  }
+
+  #died(words: LastOutput, hint: string | undefined): void {
     this.state = 'down';
-    this.#context.outages.end(this.name);
-    const death = { ...this.#lastWords(), explanation: this.log.explainCrash(this.#context.logPatterns), how: 'an unknown exit status' };
+    const death = { ...this.#lastWords(), ...words, how: 'an unknown exit status', ...defined({ hint }) };
     for (const observer of [...this.#context.observers]) observer.died?.(death);
+  }
+
+  #explainEnd(): LastOutput {
+    return { lastLines: this.log.lastLines(), explanation: this.log.explainCrash(this.#context.logPatterns) };
   }
 
   #lastWords() {

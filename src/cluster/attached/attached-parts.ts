@@ -43,6 +43,7 @@ import { type CutNode, HostCuts } from './cuts.ts';
 import { FaultCommands } from './fault-commands.ts';
 import type { Host } from './host/index.ts';
 import { NodeLog } from './node-log.ts';
+import { FaultWindow } from './planned-stops.ts';
 import { requireSameNode } from './same-node.ts';
 import { findLacks } from './survey.ts';
 import { hasHosts, holdTarget, refusal } from './target.ts';
@@ -78,6 +79,7 @@ export class AttachedParts {
   readonly drive: Drive;
   readonly table: LinkTable;
   readonly outages: Outages;
+  readonly faultWindow: FaultWindow;
   readonly observers: Set<ClusterObserver> = new Set();
   readonly nodes: Map<NodeId, AttachedNode> = new Map();
   readonly runState: RunState = {};
@@ -119,6 +121,7 @@ export class AttachedParts {
     this.drive = createDrive(() => this.runClock.stop());
     this.table = createLinkTable({ seed, now: () => this.runClock.now(), after: (ms, run) => this.clock.timer(ms, run) });
     this.outages = new Outages(this.clock);
+    this.faultWindow = new FaultWindow(this.clock);
     this.hostNames = Object.fromEntries(Object.entries(attachment.nodes).map(([node, { host }]) => [node, host]));
     this.faultCommands = new FaultCommands({ ...options, nodes: this.nodes, guard, clock: this.clock, signal: this.signal });
     this.calls = createModuleCalls({
@@ -235,6 +238,8 @@ export class AttachedParts {
     const context = {
       attachment,
       logPatterns: system.services[0].observation.logPatterns,
+      stopPattern: system.services[0].observation.stopPattern,
+      faultWindow: this.faultWindow,
       readyTimeoutMs,
       clock,
       signal,

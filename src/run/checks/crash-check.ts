@@ -85,7 +85,13 @@ export function checkCrashes(
     return {
       rule: 'node-died',
       about: { title: 'a node crashed', ...(afterOutage !== undefined && { advice: uncaughtAdvice }) },
-      message: [stopped, ...(afterOutage === undefined ? [] : [ofOutage]), ...onDisk, ...onLinks].join(' '),
+      message: [
+        stopped,
+        ...(death.hint === undefined ? [] : [death.hint]),
+        ...(afterOutage === undefined ? [] : [ofOutage]),
+        ...onDisk,
+        ...onLinks,
+      ].join(' '),
       evidence: { type: 'crash', ...failed, ...defined({ event: died?.index, dependents, isTolerated }) } satisfies CrashEvidence,
     };
   });

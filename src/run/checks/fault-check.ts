@@ -34,6 +34,7 @@ export class FaultCheck {
   /** When the first fault began that may stop a node, and the number of crashes before it. */
   #firstStopAtMs: Ms | undefined;
   #crashCount = 0;
+  #isConfirming = false;
 
   /** `fail` ends the run. */
   constructor(cluster: RealCluster, concurrency: number, fail: (error: Error) => void) {
@@ -99,8 +100,22 @@ export class FaultCheck {
     const evidence = `${invocation.f}, event ${invocation.index} of the history; ${how} since ${formatDuration(sinceMs)}`;
     const advice = this.#cluster.explainMissedProcess(node);
     const error = new FaultlineError('fault-failed', `A fault failed: ${what} (${evidence}).\n${advice}`);
-    this.#failed = { error, node, atMs, what };
-    // The client thread first finishes with this operation.
-    setImmediate(this.#fail, error);
+    this.#confirmOutage(node, sinceMs, () => {
+      this.#failed = { error, node, atMs, what };
+      // The client thread first finishes with this operation.
+      setImmediate(this.#fail, error);
+    });
+  }
+
+  /** Where exits are noticed late, the answer may be that of a process which has replaced the paused one. Its exit ends the outage. */
+  #confirmOutage(node: NodeId, sinceMs: Ms, confirmed: () => void): void {
+    const cluster = this.#cluster;
+    if (cluster.awaitExits === undefined) return confirmed();
+    if (this.#isConfirming) return;
+    this.#isConfirming = true;
+    cluster.awaitExits(() => {
+      this.#isConfirming = false;
+      if (cluster.outageOf(node)?.sinceMs === sinceMs) confirmed();
+    });
   }
 }

@@ -30,6 +30,7 @@ import type { Nemesis } from '../../nemesis/index.ts';
 import { type Crash, checkCrashes } from '../checks/crash-check.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
+import { checkersWithoutBoots } from '../planned-restarts.ts';
 import type { KnownFailure } from '../record/unable-to-serve.ts';
 import { FatalCrashes } from './fatal-crashes.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
@@ -83,12 +84,14 @@ export class NodeWatch {
   /** The deaths, after a fault, of programs that may be meant to run only once. */
   readonly #ofPossibleJobs = new Set<NodeDeath>();
   readonly #elections = new Elections();
+  readonly #knowsBoots: boolean;
   #isJudging = true;
   #isOver = false;
 
   constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity, outages: Outages) {
     this.fatalCrashes = new FatalCrashes(options.plan, options.cluster);
     this.stuckNodes = new StuckNodes(options.plan.system);
+    this.#knowsBoots = checkersWithoutBoots(options.plan, options.system).length === 0;
     this.#outages = outages;
     this.#activity = activity;
     this.#options = options;
@@ -219,6 +222,13 @@ export class NodeWatch {
     this.#nemesis.revive(node);
   }
 
+  /** Calls `done` when no death is still on its way. */
+  awaitExits(done: () => void): void {
+    const { cluster } = this.#options;
+    if (cluster.awaitExits === undefined) done();
+    else cluster.awaitExits(done);
+  }
+
   /**
    * A script that runs once need not survive faults, but a worker must. So a program that may be either, and has failed, gets the time of a
    * job to finish after its restart.
@@ -281,7 +291,7 @@ export class NodeWatch {
       if (/ threw (?:Type|Reference|Range)Error/.test(exception ?? '')) this.#evidence.statusException ??= exception;
       for (const [node, body] of bodies) {
         const boot = cluster.boot(node);
-        const polled = boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
+        const polled = this.#knowsBoots && boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
         const observation = body === undefined ? undefined : serviceOf(system, node).observation.readStatus?.(body);
         if (observation !== undefined) this.#observed({ node, atMs: roundMs(clock.now()), ...observation, polled });
         if (observation?.halted === true && 'boot' in polled && disksOf(cluster).hasFailed?.(node) === true) {

@@ -696,7 +696,7 @@ class Phases implements RunPhases {
     this.#isHeld = true;
     // A user who holds the cluster wants to see it as the faults have left it.
     const finish = (): void => this.#controls.afterFinalReads(() => this.#finish());
-    this.#watch.awaitPossibleJobs(() => this.#options.hold(finish));
+    this.#watch.awaitExits(() => this.#watch.awaitPossibleJobs(() => this.#options.hold(finish)));
   }
 
   #restartAsControl(nodes: readonly NodeId[], done: () => void): void {

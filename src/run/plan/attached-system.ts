@@ -2,7 +2,7 @@
  * A system as it can be tested on a cluster that already runs. What needs nodes of our own is taken out here, once, so the rest of the
  * harness cannot use it by accident.
  */
-import { seesRestarts } from '../../cluster/attached/index.ts';
+import { allowsPlannedStops, seesRestarts } from '../../cluster/attached/index.ts';
 import {
   type Attachment,
   badInput,
@@ -87,7 +87,8 @@ export function blindCheckersOf(system: ResolvedSystem): Checker[] {
   const known = checkersFor(system);
   const ofFaultline = catalog.checkers.flatMap((checker) => (typeof checker === 'string' ? (known.get(checker) ?? []) : []));
   // A status from before a restart must not be compared with one from after it.
-  const hasStatuses = services[0].observation.readStatus !== undefined && seesRestarts(attachment);
+  const { readStatus, stopPattern } = services[0].observation;
+  const hasStatuses = readStatus !== undefined && seesRestarts(attachment) && !allowsPlannedStops(attachment, stopPattern);
   return ofFaultline.filter(({ traceFormat }) => traceFormat !== undefined && !hasStatuses);
 }
 
