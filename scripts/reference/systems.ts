@@ -23,6 +23,16 @@ const settingsFiles: Readonly<Record<string, readonly string[]>> = {
   zookeeper: ['nodes/adapters/zookeeper/settings.ts'],
 };
 
+/** What an attached cluster of a system must offer, beyond its addresses. */
+const attachNeeds: Readonly<Record<string, string>> = {
+  nats: '`statusPort` must be the monitoring port. Roles and `member-replacement` need servers that have the names of the nodes.',
+  ovsdb: 'The database `Store` must have the schema of the adapter, and `statusPort` must lead to the control socket.',
+  mongodb:
+    'Clients then connect directly to each address of the file, without a login or TLS, and do not discover other members. So the file must name every member that can become the primary.',
+  zookeeper:
+    'The servers must allow the commands `ruok` and `srvr`, and need no login or TLS. `member-removal` also needs the command `conf`, `reconfigEnabled`, and the superuser `super:faultline`.',
+};
+
 export function systemsPage(): string {
   return page(
     'Third-party systems',
@@ -58,9 +68,14 @@ function defaultsOf(system: ResolvedSystem): string[] {
     `- Default suite: [${code(basename(suiteFile))}](../../${suiteFile}).`,
     `- Workloads: ${code(workload)} by default; others include ${others.map(code).join(', ')}.`,
     `- Default faults: ${(defaultFaults ?? entry.nemesis.randomFaults).map(code).join(', ')}.`,
-    ...(system.services[0].nodes.ports === undefined ? [] : ['- It runs only in the world `namespaces`.']),
-    ...(sharedData === undefined ? [] : [`- With \`--attach\` it needs a \`reset\`, because it changes ${sharedData}.`]),
+    ...(system.services[0].nodes.ports === undefined ? [] : ['- Faultline starts its nodes only in the world `namespaces`.']),
+    ...(sharedData === undefined ? [] : [`- ${describeAttaching(system.name, sharedData)}`]),
   ];
+}
+
+function describeAttaching(name: string, sharedData: string): string {
+  const reset = `With \`--attach\` it needs a \`reset\`, because it changes ${sharedData}.`;
+  return name in attachNeeds ? `${reset} ${attachNeeds[name]}` : reset;
 }
 
 /** Throws if a setting has no comment. */

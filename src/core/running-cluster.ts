@@ -15,7 +15,7 @@ export interface RunningCluster {
   readonly keyPrefix?: string;
   /** Aborted when the function that got this cluster has ended, has taken too long, or the run ends. */
   readonly signal: AbortSignal;
-  /** The host of all `ports`, unless the system declares its ports: then use `hosts`. */
+  /** The host of all `ports`, unless the system declares its ports or the cluster is attached: then use `hosts`. */
   readonly host: string;
   /** The host of each node's `ports`. */
   readonly hosts: Readonly<Record<NodeId, string>>;

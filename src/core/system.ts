@@ -108,6 +108,16 @@ export interface Address {
   readonly port: number;
 }
 
+/** `HOST:PORT`, as in a URL. */
+export function formatAddress({ host, port }: Address): string {
+  return `${hostInUrl(host)}:${port}`;
+}
+
+/** An IPv6 address needs brackets in a URL, and before a port. */
+export function hostInUrl(host: string): string {
+  return host.includes(':') ? `[${host}]` : host;
+}
+
 /** Identifies a request to the system: a session, and the operation's number in it. It is the same in every attempt of an operation. */
 export interface Identity {
   readonly session: string;

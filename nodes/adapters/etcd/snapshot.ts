@@ -5,7 +5,7 @@
  */
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Json, ServiceFault } from '../../../src/core/index.ts';
+import { formatAddress, type Json, type ServiceFault } from '../../../src/core/index.ts';
 import { ask, type ProbedNode, readVariables, unavailable } from './gateway.ts';
 
 /** The entries that a node keeps behind its last snapshot. */
@@ -64,7 +64,7 @@ async function waitForLogRelease(probed: ProbedNode): Promise<void> {
 /** Uses gRPC, because the JSON gateway needs several times as much CPU time. */
 async function writeFiller({ host, ports, signal, keyPrefix = '' }: ProbedNode, entries: number): Promise<void> {
   const request = deleteRequest(`${keyPrefix}faultline-filler`);
-  const session = connect(`http://${host}:${ports.client}`);
+  const session = connect(`http://${formatAddress({ host, port: ports.client })}`);
   // Each open request reports the error.
   session.on('error', () => {});
   session.setTimeout(SILENCE_MAX_MS, () => session.destroy());

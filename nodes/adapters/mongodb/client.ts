@@ -1,6 +1,16 @@
 /** The client. The operations of `register`, `kv` and `set` are reads and conditional writes of single documents. */
 import type { Collection, Filter, MongoClient, MongoClientOptions } from 'mongodb';
-import { badInput, type Json, type NodeId, type Operation, type System, transactionOf } from '../../../src/core/index.ts';
+import {
+  type Address,
+  badInput,
+  formatAddress,
+  getOrInsert,
+  type Json,
+  type NodeId,
+  type Operation,
+  type System,
+  transactionOf,
+} from '../../../src/core/index.ts';
 import { type AttemptResult, asyncClient, attemptOnKey, error } from '../../../src/system/index.ts';
 import { collectionName, databaseName, driverFor, isOutage, replicaSet } from './driver.ts';
 import { runTransaction } from './transactions.ts';
@@ -17,32 +27,64 @@ const ABANDONED_MS = 10_000;
 const DUPLICATE_KEY = 11_000;
 const NOT_WRITABLE_PRIMARY = 10_107;
 
-/**
- * As in an application, a client keeps one driver, which discovers the primary and sends every operation there. An attempt at another node
- * is redirected first, so that the history names the node that has answered.
- */
-export const client: System['client'] = asyncClient<{ readonly driver: MongoClient; readonly node: NodeId }>((context) => {
-  const { writeConcern: w = 'majority' } = context.config;
+/** A driver, and the node for which an attempt is meant. */
+interface Route {
+  readonly driver: MongoClient;
+  readonly node: NodeId;
+  /** The answer if the driver does not know the node as the primary. */
+  redirect(): AttemptResult | undefined;
+}
+
+interface Router {
+  open(address: Address, node: NodeId): Promise<Route>;
+  onClose(): void;
+}
+
+export const client: System['client'] = asyncClient<Route>(({ config, nodes, keyPrefix }) => {
+  const { writeConcern: w = 'majority' } = config;
   if (w !== 'majority' && !(typeof w === 'number' && Number.isInteger(w) && w >= 1))
     throw badInput('bad-config', `writeConcern: expected majority, or a number of nodes from 1, got ${JSON.stringify(w)}`);
   const options: MongoClientOptions = {
-    replicaSet,
     writeConcern: { w },
     readConcern: { level: 'linearizable' },
     heartbeatFrequencyMS: 1000,
     socketTimeoutMS: ABANDONED_MS,
     serverSelectionTimeoutMS: ABANDONED_MS,
   };
+  return {
+    ...(keyPrefix === undefined ? discoveringRouter(nodes, options) : directRouter(options)),
+    async attempt({ driver, node, redirect }, operation) {
+      const redirection = redirect();
+      if (redirection !== undefined) return redirection;
+      const transaction = transactionOf(operation);
+      if (transaction !== undefined) return { ...(await runTransaction(driver, transaction)), node };
+      return { ...(await attempt(driver.db(databaseName).collection(collectionName), operation)), node };
+    },
+    // The driver's pool never gives a connection to a second operation while the first one waits.
+    close() {},
+  };
+});
+
+/**
+ * As in an application, a client keeps one driver, which discovers the primary and sends every operation there. An attempt at another node
+ * is redirected first, so that the history names the node that has answered. The names of the nodes are also their host names.
+ */
+function discoveringRouter(nodes: readonly NodeId[], options: MongoClientOptions): Router {
   let opened: Promise<MongoClient> | undefined;
   let primary: NodeId | undefined;
 
   async function open(): Promise<MongoClient> {
-    const driver = await driverFor(context.nodes, options);
+    const driver = await driverFor(nodes, { ...options, replicaSet });
     driver.on('topologyDescriptionChanged', ({ newDescription: { servers } }) => {
       const host = [...servers.values()].find(({ type }) => type === 'RSPrimary')?.address.split(':')[0];
-      primary = context.nodes.find((node) => node.toLowerCase() === host);
+      primary = nodes.find((node) => node.toLowerCase() === host);
     });
     return driver.connect();
+  }
+
+  function redirect(node: NodeId): AttemptResult | undefined {
+    if (primary === undefined) return error('no-leader');
+    return primary === node ? undefined : error('not-leader', { hint: primary });
   }
 
   return {
@@ -51,20 +93,44 @@ export const client: System['client'] = asyncClient<{ readonly driver: MongoClie
         opened = undefined;
         throw cause;
       });
-      return { driver: await opened, node };
+      return { driver: await opened, node, redirect: () => redirect(node) };
     },
-    async attempt({ driver, node }, operation) {
-      if (primary === undefined) return error('no-leader');
-      if (primary !== node) return error('not-leader', { hint: primary });
-      const transaction = transactionOf(operation);
-      if (transaction !== undefined) return { ...(await runTransaction(driver, transaction)), node };
-      return { ...(await attempt(driver.db(databaseName).collection(collectionName), operation)), node };
-    },
-    // The driver's pool never gives a connection to a second operation while the first one waits.
-    close() {},
-    onClose: () => opened?.then((driver) => driver.close()).catch(() => {}),
+    onClose: () => closeDriver(opened),
   };
-});
+}
+
+/**
+ * For an attached replica set, with a driver for each node. Discovery would dial the addresses in the configuration of the set, which may
+ * lead elsewhere from this machine, and for which nobody has consented.
+ */
+function directRouter(options: MongoClientOptions): Router {
+  const drivers = new Map<NodeId, Promise<MongoClient>>();
+  const primaries = new Set<NodeId>();
+
+  async function open(address: Address, node: NodeId): Promise<MongoClient> {
+    const driver = await driverFor([formatAddress(address)], { ...options, directConnection: true });
+    driver.on('serverDescriptionChanged', ({ newDescription: { isWritable } }) => {
+      if (isWritable) primaries.add(node);
+      else primaries.delete(node);
+    });
+    return driver;
+  }
+
+  return {
+    async open(address, node) {
+      const driver = await getOrInsert(drivers, node, () => open(address, node));
+      await driver.connect();
+      return { driver, node, redirect: () => (primaries.has(node) ? undefined : error('not-leader')) };
+    },
+    onClose() {
+      for (const driver of drivers.values()) closeDriver(driver);
+    },
+  };
+}
+
+function closeDriver(opened: Promise<MongoClient> | undefined): void {
+  opened?.then((driver) => driver.close()).catch(() => {});
+}
 
 function attempt(entries: Collection<Entry>, operation: Operation): Promise<AttemptResult> {
   const { key: _id = '' } = operation;

@@ -1,6 +1,6 @@
 /** Connections through the official driver, to the replica set or to one server. */
 import type { Db, MongoClient, MongoClientOptions } from 'mongodb';
-import type { NodeId, RunState } from '../../../src/core/index.ts';
+import { formatAddress, type Listening, type NodeId, type RunningCluster, type RunState } from '../../../src/core/index.ts';
 
 export const replicaSet = 'faultline';
 export const databaseName = 'faultline';
@@ -8,11 +8,23 @@ export const collectionName = 'keys';
 export const port = 27_017;
 const IDLE_MS = 1000;
 
-/** The names of the nodes are also their host names. */
-export async function driverFor(nodes: readonly NodeId[], options: MongoClientOptions): Promise<MongoClient> {
+/** `seeds`: hosts, with or without a port. Unless the connection is direct, the driver goes on to the addresses that the servers name. */
+export async function driverFor(seeds: readonly string[], options: MongoClientOptions): Promise<MongoClient> {
   // Loaded here, because no other system needs it.
   const library = await import('mongodb');
-  return new library.MongoClient(`mongodb://${nodes.join(',')}`, { retryWrites: false, retryReads: false, ...options });
+  return new library.MongoClient(`mongodb://${seeds.join(',')}`, { retryWrites: false, retryReads: false, ...options });
+}
+
+/** One server, as a probe gets it. */
+export interface Server {
+  readonly node: NodeId;
+  readonly host: string;
+  readonly ports: Pick<Listening, 'client'>;
+  readonly state?: RunState;
+}
+
+export function serverOf({ hosts, ports, state }: Pick<RunningCluster, 'hosts' | 'ports' | 'state'>, node: NodeId): Server {
+  return { node, host: hosts[node] ?? '', ports: ports(node), state };
 }
 
 interface Direct {
@@ -22,9 +34,10 @@ interface Direct {
 }
 
 /** Talks to this server only, whatever its role. A driver is too costly to open for each probe, so it stays until it fails or is idle. */
-export async function onServer<T>(node: NodeId, state: RunState, act: (database: Db) => Promise<T>): Promise<T> {
+export async function onServer<T>({ node, host, ports, state = {} }: Server, act: (database: Db) => Promise<T>): Promise<T> {
+  const address = formatAddress({ host, port: ports.client });
   state[node] ??= {
-    driver: driverFor([node], { directConnection: true, serverSelectionTimeoutMS: 2000, socketTimeoutMS: 30_000 }),
+    driver: driverFor([address], { directConnection: true, serverSelectionTimeoutMS: 2000, socketTimeoutMS: 30_000 }),
     calls: 0,
   };
   const direct = state[node] as Direct;

@@ -4,8 +4,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Db } from 'mongodb';
-import { type ControlledCluster, type Json, messageOf, type NodeId, type RunState, type ServiceFault } from '../../../src/core/index.ts';
-import { isOutage, onServer, port } from './driver.ts';
+import { type ControlledCluster, type Json, messageOf, type NodeId, type ServiceFault } from '../../../src/core/index.ts';
+import { isOutage, onServer, port, type Server, serverOf } from './driver.ts';
 import { type Member, memberNode, storedMembers } from './status.ts';
 
 /** A change waits this long for a majority. Afterwards it may still take effect. */
@@ -35,8 +35,8 @@ export const checkpoint: ServiceFault = {
   purpose: 'compaction',
   isInstant: true,
   timeoutMs: 2 * CHECKPOINT_MS,
-  async begin({ node, state = {} }) {
-    const { ok } = await request(node, state, (database) => database.admin().command({ fsync: 1 }), CHECKPOINT_MS);
+  async begin(server) {
+    const { ok } = await request(server, (database) => database.admin().command({ fsync: 1 }), CHECKPOINT_MS);
     return { ok };
   },
 };
@@ -62,19 +62,21 @@ async function remove(cluster: ControlledCluster, { mustEmpty }: { readonly must
   cluster.state['mustEmptyMember'] = mustEmpty;
   // A primary cannot remove itself.
   const primary = requirePrimary(cluster) === target ? await stepDown(cluster, target) : requirePrimary(cluster);
-  const version = await reconfigure(primary, cluster.state, (members) => members.filter((member) => memberNode(member) !== target));
+  const isTarget = (member: Member): boolean => memberNode(member, cluster.state) === target;
+  const version = await reconfigure(serverOf(cluster, primary), (members) => members.filter((member) => !isTarget(member)));
   return { removed: target, version };
 }
 
 /** Resolves to the successor, once it accepts writes. */
-async function stepDown({ state, signal }: ControlledCluster, node: NodeId): Promise<NodeId> {
-  const hello = (asked: NodeId) => request(asked, state, (database) => database.command({ hello: 1 }));
+async function stepDown(cluster: ControlledCluster, node: NodeId): Promise<NodeId> {
+  const { state, signal } = cluster;
+  const hello = (asked: NodeId) => request(serverOf(cluster, asked), (database) => database.command({ hello: 1 }));
   const command = { replSetStepDown: STEP_DOWN_SECONDS, secondaryCatchUpPeriodSecs: STEP_DOWN_SECONDS - 1 };
-  await request(node, state, (database) => database.admin().command(command));
+  await request(serverOf(cluster, node), (database) => database.admin().command(command));
   for (let waitedMs = 0; waitedMs < SUCCESSOR_MS; waitedMs += POLL_MS) {
     await delay(POLL_MS, undefined, { signal });
     const { primary: host } = await hello(node);
-    const successor = host === undefined ? node : memberNode({ host });
+    const successor = host === undefined ? node : (memberNode({ host }, state) ?? node);
     if (successor !== node && (await hello(successor))['isWritablePrimary'] === true) return successor;
   }
   throw refusal(`${node} has stepped down, but has no successor yet`);
@@ -84,8 +86,8 @@ async function stepDown({ state, signal }: ControlledCluster, node: NodeId): Pro
 async function addAgain(cluster: ControlledCluster): Promise<Json> {
   const { state } = cluster;
   const [target = ''] = cluster.targets;
-  const isTarget = (member: Member): boolean => memberNode(member) === target;
-  const stored = (await request(requirePrimary(cluster), state, storedMembers)).find(isTarget);
+  const isTarget = (member: Member): boolean => memberNode(member, state) === target;
+  const stored = (await request(serverOf(cluster, requirePrimary(cluster)), storedMembers)).find(isTarget);
   if (stored?.newlyAdded === true) throw refusal(`${target} does not vote yet`);
   if (stored === undefined && state['mustEmptyMember'] === true) await cluster.rebuild(target);
   // From here on, the target may become a voter at any time.
@@ -93,7 +95,7 @@ async function addAgain(cluster: ControlledCluster): Promise<Json> {
   await cluster.start(target);
 
   // Even if the target is still a member, a new version is needed: it overrules a removal whose outcome is unknown.
-  const version = await reconfigure(requirePrimary(cluster), state, (members, next) => {
+  const version = await reconfigure(serverOf(cluster, requirePrimary(cluster)), (members, next) => {
     if (members.some(isTarget)) return members;
     // With an id that is used again, others could credit an emptied member with the writes that it had before.
     return [...members, { _id: cluster.nodes.length + next, host: `${target}:${port}` }];
@@ -102,8 +104,8 @@ async function addAgain(cluster: ControlledCluster): Promise<Json> {
 }
 
 /** Resolves to the version of the new configuration, once a majority has it. */
-function reconfigure(primary: NodeId, state: RunState, change: (members: Member[], version: number) => Member[]): Promise<number> {
-  return request(primary, state, async (database) => {
+function reconfigure(primary: Server, change: (members: Member[], version: number) => Member[]): Promise<number> {
+  return request(primary, async (database) => {
     const { config } = await database.admin().command({ replSetGetConfig: 1 });
     const version = config.version + 1;
     const replSetReconfig = { ...config, version, members: change(config.members, version) };
@@ -119,10 +121,10 @@ function requirePrimary(cluster: ControlledCluster): NodeId {
 }
 
 /** Rejects with a refusal if other faults explain the failure. */
-async function request<T>(node: NodeId, state: RunState, act: (database: Db) => Promise<T>, limitMs = ANSWER_MS): Promise<T> {
-  const timeout = delay(limitMs, undefined, { ref: false }).then(() => Promise.reject(refusal(`${node} did not answer in time`)));
+async function request<T>(server: Server, act: (database: Db) => Promise<T>, limitMs = ANSWER_MS): Promise<T> {
+  const timeout = delay(limitMs, undefined, { ref: false }).then(() => Promise.reject(refusal(`${server.node} did not answer in time`)));
   try {
-    return await Promise.race([onServer(node, state, act), timeout]);
+    return await Promise.race([onServer(server, act), timeout]);
   } catch (cause) {
     const { name, codeName } = Object(cause);
     // A probe that fails closes the shared driver, so the driver's own errors are of many kinds.

@@ -2,10 +2,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { DirectedPlan, RunningCluster, System } from '../../../src/core/index.ts';
 import { type Configured, defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
-import { collectionName, databaseName, driverFor, onServer, port, replicaSet } from './driver.ts';
+import { collectionName, databaseName, driverFor, onServer, port, replicaSet, serverOf } from './driver.ts';
 import { checkpoint, memberRemoval, memberReplacement } from './faults.ts';
 import { defaultConfig, drawSettings, launch } from './server.ts';
-import { converged, fetchMemberStatus, readStatus } from './status.ts';
+import { converged, fetchMemberStatus, learnMembers, readStatus } from './status.ts';
 
 const RETRY_MS = 100;
 
@@ -38,9 +38,10 @@ export const mongodb: System = defineSystem({
   maxNodes: 7,
   version: ({ binary }) => ({ file: binary, args: ['--version'] }),
   launch,
-  ready: ({ node, state = {} }) => onServer(node, state, async (database) => (await database.command({ ping: 1 }))['ok'] === 1),
+  ready: (server) => onServer(server, async (database) => (await database.command({ ping: 1 }))['ok'] === 1),
   bootstrap,
-  status: ({ node, state = {} }) => onServer(node, state, fetchMemberStatus),
+  prepare: learnMembers,
+  status: (server) => onServer(server, (database) => fetchMemberStatus(database, server.state ?? {})),
   converged,
   epochName: 'term',
   readStatus,
@@ -48,7 +49,7 @@ export const mongodb: System = defineSystem({
   tolerates: (kind) => !['bit-rot', 'truncated-file', 'disk-loss'].includes(kind),
   timing: ({ heartbeatMs, electionMs }) => ({ roundMs: heartbeatMs, failoverMs: [electionMs, 2 * electionMs] }),
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'txn', 'transfer'],
-  sharedData: 'one collection for all runs, in a replica set that Faultline has formed',
+  sharedData: 'one collection for all runs, `keys` in the database `faultline`',
   defaultWorkload: 'register',
   otherWorkloads: ['kv', 'set', 'list-append'],
   faults: { checkpoint, 'member-removal': memberRemoval, 'member-replacement': memberReplacement },
@@ -70,7 +71,8 @@ export const mongodb: System = defineSystem({
 });
 
 /** Ends when every member has the collection, and thus has finished its initial sync. */
-async function bootstrap({ nodes, config, state, signal }: Configured<RunningCluster, typeof defaultConfig>): Promise<void> {
+async function bootstrap(cluster: Configured<RunningCluster, typeof defaultConfig>): Promise<void> {
+  const { nodes, config, signal } = cluster;
   const { heartbeatMs, electionMs } = config;
   const replSetInitiate = {
     _id: replicaSet,
@@ -81,7 +83,7 @@ async function bootstrap({ nodes, config, state, signal }: Configured<RunningClu
       heartbeatTimeoutSecs: Math.ceil(electionMs / 1000),
     },
   };
-  await onServer(nodes[0] ?? '', state, (database) => database.admin().command({ replSetInitiate }));
+  await onServer(serverOf(cluster, nodes[0] ?? ''), (database) => database.admin().command({ replSetInitiate }));
   const driver = await driverFor(nodes, { replicaSet, heartbeatFrequencyMS: 500 });
   try {
     for (;;) {

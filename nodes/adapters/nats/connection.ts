@@ -1,7 +1,7 @@
 /** Connections to one server. The libraries of NATS are loaded on demand, because no other system needs them. */
 import type { JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { type Address, messageOf, type NodeId } from '../../../src/core/index.ts';
+import { type Address, formatAddress, messageOf, type NodeId, type RunningCluster } from '../../../src/core/index.ts';
 
 /** The bucket with all keys. */
 export const bucket = 'tested';
@@ -21,10 +21,15 @@ export function replicaCount(nodes: readonly NodeId[]): number {
   return Math.min(3, nodes.length);
 }
 
+export function addressOf(cluster: Pick<RunningCluster, 'hosts' | 'ports'>, node: NodeId, port: 'client' | 'status'): Address {
+  return { host: cluster.hosts[node] ?? '', port: cluster.ports(node)[port] };
+}
+
 /** The connection never moves to another server. */
-export async function connect({ host, port }: Address): Promise<Connection> {
+export async function connect(address: Address): Promise<Connection> {
   const [transport, jetstream] = await Promise.all([import('@nats-io/transport-node'), import('@nats-io/jetstream')]);
-  const nats = await transport.connect({ servers: `${host}:${port}`, reconnect: false, ignoreClusterUpdates: true, timeout: TIMEOUT_MS });
+  const servers = formatAddress(address);
+  const nats = await transport.connect({ servers, reconnect: false, ignoreClusterUpdates: true, timeout: TIMEOUT_MS });
   return { nats, manager: await jetstream.jetstreamManager(nats, { timeout: TIMEOUT_MS, checkAPI: false }) };
 }
 

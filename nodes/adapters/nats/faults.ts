@@ -1,7 +1,7 @@
 /** The faults that one connection carries out at once. */
 import { randomBytes } from 'node:crypto';
 import type { ControlledCluster, Json, NodeId, ServiceFault } from '../../../src/core/index.ts';
-import { asOperator, type Connection, keyPrefix, refusal, stream } from './connection.ts';
+import { addressOf, asOperator, type Connection, keyPrefix, refusal, stream } from './connection.ts';
 
 /** Together the fillers exceed 8 MiB, above which every replica cuts its Raft log. */
 const FILLER_COUNT = 20;
@@ -33,7 +33,7 @@ export async function updateDescription({ manager }: Connection): Promise<Json> 
 
 async function forceSnapshot(cluster: ControlledCluster): Promise<Json> {
   const [leader = ''] = cluster.targets;
-  const away = await asOperator({ host: cluster.host, port: cluster.ports(leader).client }, writeFillers);
+  const away = await asOperator(addressOf(cluster, leader, 'client'), writeFillers);
   // A leader sends entries without waiting for a follower, so a connection that outlasts a partition would still deliver them all.
   for (const node of cluster.nodes.filter((each) => away.includes(each))) cluster.resetConnections(node);
   return { writtenBytes: FILLER_COUNT * FILLER_BYTES };

@@ -7,7 +7,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ControlledCluster, type Json, majorityOf, type NodeId, type ServiceFault } from '../../../src/core/index.ts';
-import { asOperator, type Connection, refusal, replicaCount, stream } from './connection.ts';
+import { addressOf, asOperator, type Connection, refusal, replicaCount, stream } from './connection.ts';
 import { updateDescription } from './faults.ts';
 import { fetchReport } from './status.ts';
 
@@ -127,16 +127,16 @@ async function readMembers({ manager }: Connection): Promise<Members> {
 
 /** Requests go straight to the server that decides them, so that no partition delivers one after the fault has ended. */
 async function atMetaLeader<Result>(cluster: ControlledCluster, act: (connection: Connection) => Promise<Result>): Promise<Result> {
-  const { nodes, host } = cluster;
+  const { nodes } = cluster;
   const named = await Promise.all(nodes.map((node) => askForMetaLeader(cluster, node)));
   const leader = nodes.find((node) => named.filter((name) => name === node).length >= majorityOf(nodes.length));
   if (leader === undefined) throw refusal('no majority of the servers follows one leader');
-  return asOperator({ host, port: cluster.ports(leader).client }, act);
+  return asOperator(addressOf(cluster, leader, 'client'), act);
 }
 
 async function askForMetaLeader(cluster: ControlledCluster, node: NodeId): Promise<NodeId | undefined> {
   if (!cluster.isUp(node)) return undefined;
-  const address = { host: cluster.host, port: cluster.ports(node).status };
+  const address = addressOf(cluster, node, 'status');
   const report = await fetchReport(address, AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => undefined);
   return report?.meta_cluster?.leader;
 }

@@ -1,5 +1,13 @@
 /** What a server says about the stream at its monitoring port, and what follows from that. */
-import { type Address, isJsonObject, type Json, type JsonObject, type NodeId, type Observation } from '../../../src/core/index.ts';
+import {
+  type Address,
+  formatAddress,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type NodeId,
+  type Observation,
+} from '../../../src/core/index.ts';
 import { stream } from './connection.ts';
 
 /** The parts of `/jsz` that are used. The server leaves out empty fields. */
@@ -22,8 +30,8 @@ interface Group {
   readonly replicas?: readonly { readonly name: string }[];
 }
 
-export async function fetchReport({ host, port }: Address, signal: AbortSignal): Promise<Report> {
-  const response = await fetch(`http://${host}:${port}/jsz?accounts=true&streams=true`, { signal });
+export async function fetchReport(address: Address, signal: AbortSignal): Promise<Report> {
+  const response = await fetch(`http://${formatAddress(address)}/jsz?accounts=true&streams=true`, { signal, redirect: 'error' });
   return (await response.json()) as Report;
 }
 

@@ -3,7 +3,7 @@
  * the configuration that it replaces, so a delayed request cannot undo a later one.
  */
 import type { ControlledCluster, Json, NodeId, ServiceFault } from '../../../src/core/index.ts';
-import { inSession, isServing, type Server, unavailable } from './commands.ts';
+import { inSession, isServing, type Server, serverOf, unavailable } from './commands.ts';
 import type { Session } from './session.ts';
 import { ports, SUPERUSER_LOGIN, serverId, serverLine } from './settings.ts';
 
@@ -53,7 +53,7 @@ async function restoreVoter(cluster: ControlledCluster, { empties }: { readonly 
   }
   if (!cluster.isUp(target)) await cluster.start(target);
   // A voter without data could help to elect a leader that lacks committed writes.
-  if (!(await isServing(serverOf(cluster, target)))) throw unavailable(`${target} has not caught up yet`);
+  if (!(await isServing(withTimeout(cluster, target)))) throw unavailable(`${target} has not caught up yet`);
   await atLeader(cluster, async (session, { voters, version }) => {
     if (!voters.includes(target)) await session.reconfigure({ joining: `${serverLine(cluster.hosts, target)};${ports.client}`, version });
   });
@@ -79,7 +79,7 @@ interface Configuration {
 async function atLeader(cluster: ControlledCluster, act: (session: Session, configuration: Configuration) => Promise<void>): Promise<void> {
   const leader = cluster.leader?.();
   if (leader === undefined) throw unavailable('no server leads');
-  await inSession(serverOf(cluster, leader), async (session) => {
+  await inSession(withTimeout(cluster, leader), async (session) => {
     await session.logIn(SUPERUSER_LOGIN);
     const configuration = (await session.get('/zookeeper/config'))?.data ?? '';
     const version = /^version=(\w+)/m.exec(configuration)?.[1];
@@ -88,6 +88,6 @@ async function atLeader(cluster: ControlledCluster, act: (session: Session, conf
   });
 }
 
-function serverOf({ hosts, host, signal }: ControlledCluster, node: NodeId): Server {
-  return { host: hosts[node] ?? host, signal: AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]) };
+function withTimeout(cluster: ControlledCluster, node: NodeId): Server {
+  return { ...serverOf(cluster, node), signal: AbortSignal.any([cluster.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]) };
 }

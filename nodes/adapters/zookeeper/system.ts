@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { FaultlineError, isJsonObject, type RunningCluster, type System } from '../../../src/core/index.ts';
 import { defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
-import { ask, isServing } from './commands.ts';
+import { ask, isServing, serverOf } from './commands.ts';
 import { memberRemoval, memberReplacement, votersIn } from './members.ts';
 import { plans } from './plans.ts';
 import { defaultConfig, ports, prepareRejoin, propertiesOf, SYNC_LIMIT, setUp } from './settings.ts';
@@ -88,8 +88,9 @@ export const zookeeper: System = defineSystem({
 });
 
 /** Waits until every node serves. Its first snapshot, which ZooKeeper does not sync but needs for a restart, then survives power cuts. */
-async function bootstrap({ hosts, signal }: RunningCluster): Promise<void> {
-  for (const host of Object.values(hosts)) while (!(await isServing({ host, signal }))) await delay(100, undefined, { signal });
+async function bootstrap(cluster: RunningCluster): Promise<void> {
+  const { nodes, signal } = cluster;
+  for (const node of nodes) while (!(await isServing(serverOf(cluster, node)))) await delay(100, undefined, { signal });
 }
 
 function java(

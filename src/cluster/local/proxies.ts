@@ -5,6 +5,7 @@ import {
   type Endpoint,
   FaultlineError,
   forAll,
+  formatAddress,
   getOrInsert,
   type Link,
   type Listening,
@@ -104,12 +105,12 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   const waitingCallers = new Map<string, Socket[]>();
 
   const proxies: Proxies = {
-    peers: (dialler, port) => Object.fromEntries(pairsOf(dialler, port).map(([node, { address }]) => [node, formatHostPort(address)])),
+    peers: (dialler, port) => Object.fromEntries(pairsOf(dialler, port).map(([node, { address }]) => [node, formatAddress(address)])),
     addresses: (sidecar) =>
       Object.fromEntries(
         sharedListeners
           .filter((sharedListener) => sharedListener.sidecar === sidecar)
-          .map(({ node, listener }) => [node, formatHostPort(listener.address)]),
+          .map(({ node, listener }) => [node, formatAddress(listener.address)]),
       ),
     ports: () => [
       ...sharedListeners.map(({ node, sidecar, listener }) => ({ port: listener.address.port, node, name: sidecar })),
@@ -437,10 +438,6 @@ type ClientUse = 'connect' | 'address';
 /** The listener at the address that all nodes know of one node. */
 interface SharedListener extends Door {
   readonly listener: Listener;
-}
-
-function formatHostPort({ host, port }: Address): string {
-  return `${host}:${port}`;
 }
 
 /** A node that dials itself: no fault affects that. */

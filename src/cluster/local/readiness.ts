@@ -9,6 +9,7 @@ import {
   describeExit,
   errorCode,
   FaultlineError,
+  hostInUrl,
   type Json,
   jsonOrText,
   type Listening,
@@ -378,11 +379,15 @@ async function runCommand(probe: ProbeCommand, node: ProbedNode, signal: AbortSi
   };
 }
 
+/** `{host}` in a URL, or before a port. */
+const hostOfUrl = /(?<=:\/\/(?:[^/\s]*@)?)\{host\}|\{host\}(?=:(?:\d|\{(?:client|peer|status)\}))/g;
+
 /** Replaces `{client}`, `{peer}` and `{status}` in an argument by the port of that name, `{host}` by their host, and `{node}` by the node's name. */
 function fillIn(arg: string, { node = '{node}', host = LOOPBACK, ports }: Partial<ProbedNode> & Pick<ProbedNode, 'ports'>): string {
   const { client, peer, status } = ports;
   const values: Readonly<Record<string, string>> = { client: `${client}`, peer: `${peer}`, status: `${status}`, host, node };
-  return arg.replace(/\{(client|peer|status|host|node)\}/g, (_all, name: string) => values[name] ?? '');
+  const withBrackets = arg.replace(hostOfUrl, hostInUrl(host));
+  return withBrackets.replace(/\{(client|peer|status|host|node)\}/g, (_all, name: string) => values[name] ?? '');
 }
 
 /** The status of the response that a function could not use; 0 if its error has none. */

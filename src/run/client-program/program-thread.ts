@@ -1,6 +1,6 @@
 /** The client of one thread, if the system's client is a program: it turns attempts into requests to the program of the run. */
 import type { Cluster } from '../../cluster/index.ts';
-import { type Client, type ClientContext, defined, type ThreadId } from '../../core/index.ts';
+import { type Client, type ClientContext, defined, formatAddress, type ThreadId } from '../../core/index.ts';
 import type { ClientProgram } from './client-program.ts';
 import type { UnsentRequests } from './unsent-requests.ts';
 
@@ -34,7 +34,7 @@ function threadClient(program: ClientProgram, cluster: Addresses, thread: Thread
       const send: Parameters<NonNullable<Cluster['address']>>[2] = (_error, found) => {
         if (current !== attempt) return;
         if (found === undefined) return done({ type: 'error', error: 'refused' });
-        const address = `${found.host.includes(':') ? `[${found.host}]` : found.host}:${found.port}`;
+        const address = formatAddress(found);
         const fields = { client: thread, node, address, f, ...defined({ key }), value, readOnly, session, sequence };
         const fromMs = cluster.clock.now();
         const id = program.send(fields, operation, (result) => {
