@@ -1,6 +1,6 @@
 /** A client that is a program, with other workloads, worlds and commands, and the examples of docs/guides/program-client.md. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
@@ -138,11 +138,19 @@ describe.skipIf(!hasProgram('redis-server', ['--version']) || !hasProgram('/usr/
   },
 );
 
-const goSettings = ['GO111MODULE=off', 'GOPATH=/usr/share/gocode'];
+const debianGoPath = '/usr/share/gocode';
+const goSettings = ['GO111MODULE=off', `GOPATH=${debianGoPath}`];
 const hasClientv3 = hasProgram('env', [...goSettings, 'go', 'list', 'go.etcd.io/etcd/clientv3']);
 
 describe.skipIf(!hasClientv3 || !hasProgram('etcd', ['--version']))('the example in Go', () => {
-  beforeAll(() => void execFileSync('env', [...goSettings, 'go', 'build', '-o', 'client'], { cwd: join(project, 'etcd') }));
+  beforeAll(() => {
+    // Debian 12 has only the client of etcd 3.4. It has the same functions, so a link gives it the path of the newer one.
+    const goPath = join(project, 'gopath');
+    mkdirSync(join(goPath, 'src/go.etcd.io/etcd/client'), { recursive: true });
+    symlinkSync(join(debianGoPath, 'src/go.etcd.io/etcd/clientv3'), join(goPath, 'src/go.etcd.io/etcd/client/v3'));
+    const env = { ...process.env, GO111MODULE: 'off', GOPATH: `${goPath}:${debianGoPath}` };
+    execFileSync('go', ['build', '-o', 'client'], { cwd: join(project, 'etcd'), env });
+  });
 
   async function runPartitioned(config: object): Promise<CliResult> {
     const schedule = [{ kind: 'partition', shape: 'isolate', target: 'leader', at: '2s', for: '8s' }];

@@ -1,4 +1,5 @@
-// Registers in etcd, through clientv3.
+// Registers in etcd, through the client of etcd 3.5 or newer.
+// Build it with: go mod init client && go mod tidy && go build
 package main
 
 import (
@@ -9,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"go.etcd.io/etcd/clientv3"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 )
 
