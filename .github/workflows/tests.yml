@@ -13,11 +13,17 @@ permissions:
 
 jobs:
   tests:
+    name: Node ${{ matrix.node }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # The oldest version that the package supports, and the one that `faultline init` chooses.
+        node: [20, 24]
     runs-on: ubuntu-latest
     timeout-minutes: ${{ inputs.full && 240 || 45 }}
     # The tests expect the servers of Debian 12. They make namespaces, mount FUSE disks and loop files, and need an init that reaps orphans.
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --privileged --init --volume /dev:/dev --volume /tmp
     steps:
       - uses: actions/checkout@v6
@@ -36,7 +42,7 @@ jobs:
       - if: always()
         uses: actions/upload-artifact@v7
         with:
-          name: results
+          name: results-node-${{ matrix.node }}
           # One name that NTFS forbids, as in the data of a node, would fail the upload.
           path: |
             results/ci
