@@ -34,6 +34,9 @@ export interface RunningCluster {
   run(node: NodeId, command: NodeCommand): Promise<string>;
 }
 
+/** An attached cluster whose run has ended. */
+export type ClusterAfterRun = Pick<RunningCluster, 'nodes' | 'config' | 'state' | 'keyPrefix' | 'signal' | 'hosts' | 'ports'>;
+
 /** Each promise waits for the effect. What the fault has not undone itself is undone when the fault ends. */
 export interface ControlledCluster extends RunningCluster {
   /** The nodes that the fault's `target` stands for. */

@@ -12,7 +12,7 @@ import type { ClusterView, SentFrame, WhoServes } from './links.ts';
 import type { ErrorMeaning, NodeId } from './operation.ts';
 import type { DirectedPlan } from './plan.ts';
 import type { QueuePromises } from './queue-promises.ts';
-import type { RunningCluster } from './running-cluster.ts';
+import type { ClusterAfterRun, RunningCluster } from './running-cluster.ts';
 import type { Scenario, ScenarioPlace } from './scenario.ts';
 import type { StdioNetwork, StdioProtocol } from './stdio.ts';
 import type {
@@ -82,6 +82,12 @@ export interface ServiceNodes {
    * not: once, when the nodes answer and before the load. It must end within `readyTimeout`, and must not change other data.
    */
   prepare?(cluster: RunningCluster): unknown;
+  /**
+   * Undoes what the system's `faults` may have left, like a member. Called only with `--attach`, when all other faults have ended, also after
+   * an interrupt. While it throws, it is called again with the next `node` to ask, for 20 s. The last error becomes a note of the run, so it
+   * should name what is left, and the command that undoes it.
+   */
+  cleanUp?(cluster: ClusterAfterRun, node: NodeId): unknown;
   /**
    * The TCP ports on which every node listens, for a program that expects a machine to itself. Its nodes then run in the world `namespaces`,
    * each with a separate IP address, and with its name as host name. Partitions cut all ports and UDP; other network faults affect these ports.

@@ -241,8 +241,8 @@ export function completeCommand(made: Partial<LaunchCommand>): LaunchCommand {
 export type Probe = Request | ProbeCommand | ProbeFunction;
 
 /**
- * In `args`, `{client}`, `{peer}`, `{status}`, `{host}` and `{node}` stand for the node's ports, its address and its name. The command's
- * output is the answer: JSON, or text.
+ * In `args`, `{client}`, `{peer}`, `{status}`, `{host}` and `{node}` stand for the node's ports, its address and its name. An IPv6
+ * address gets brackets in a URL, and before a port. The command's output is the answer: JSON, or text.
  */
 export interface ProbeCommand extends ProgramCommand {
   /** It runs in the node's container, as with `docker exec`. */

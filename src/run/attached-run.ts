@@ -1,20 +1,23 @@
 /** What a run or `doctor` does differently on a cluster that already runs: how it opens the cluster, and what its pass does not cover. */
 import { type AttachedCluster, openAttachedCluster } from '../cluster/attached/index.ts';
-import type { ServiceCredentials } from '../cluster/local/index.ts';
+import { callBack, type ServiceCredentials } from '../cluster/local/index.ts';
 import {
   type Attachment,
   attachmentCommands,
   capitalize,
+  type ClusterAfterRun,
   defined,
   type Goal,
   goal,
   type HostLacks,
   linkRuleOf,
+  type NodeId,
   type Plan,
   possibleFaults,
   type ResolvedSystem,
 } from '../core/index.ts';
 import { findSecrets, isSecretName, type Secrets } from '../secrets/index.ts';
+import { cleanUpAfterRun } from './clean-up.ts';
 import { blindCheckersOf } from './plan/attached-system.ts';
 
 const hostFaults = ['partition', 'pause', 'kill'] as const;
@@ -29,9 +32,14 @@ interface AttachSettings {
   readonly secrets: Secrets;
 }
 
-export function attach(attachment: Attachment, { plan, secrets, credentials, ...settings }: AttachSettings): Promise<AttachedCluster> {
+export interface AttachedTarget extends AttachedCluster {
+  /** After `close`: what the module's `cleanUp` could not undo. */
+  leftover(): string | undefined;
+}
+
+export async function attach(attachment: Attachment, { plan, secrets, credentials, ...settings }: AttachSettings): Promise<AttachedTarget> {
   learnSecrets(attachment, secrets);
-  return openAttachedCluster({
+  const cluster = await openAttachedCluster({
     ...settings,
     attachment,
     seed: plan.seed,
@@ -40,6 +48,26 @@ export function attach(attachment: Attachment, { plan, secrets, credentials, ...
     faults: builtInFaultsOf(plan),
     filter: (line) => secrets.maskLine(line),
   });
+  const { cleanUp } = settings.system.services[0].nodes;
+  let leftover: string | undefined;
+  const cleanUpModule = async (): Promise<void> => {
+    if (cleanUp !== undefined) leftover = await cleanUpAfterRun(cleanUp, viewAfterRun(cluster, attachment, plan));
+  };
+  return {
+    ...cluster,
+    leftover: () => leftover,
+    // The module needs nodes that serve, so the other faults end first.
+    close: (done) => cluster.close((error) => callBack(cleanUpModule(), () => done(error))),
+  };
+}
+
+function viewAfterRun(cluster: AttachedCluster, attachment: Attachment, plan: Plan): Omit<ClusterAfterRun, 'signal'> {
+  const { nodes, runState: state = {}, hosts = {}, keyPrefix } = cluster;
+  const ports = (node: NodeId) => {
+    const client = attachment.nodes[node]?.port ?? 0;
+    return { client, peer: client, status: attachment.statusPort ?? client };
+  };
+  return { nodes, config: plan.system.config, state, hosts, ports, ...defined({ keyPrefix }) };
 }
 
 /** No command is stored, but its output is. That may repeat a credential of the command itself, or of the environment. */

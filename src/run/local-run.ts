@@ -1,5 +1,4 @@
 import { performance } from 'node:perf_hooks';
-import type { AttachedCluster } from '../cluster/attached/index.ts';
 import {
   createLocalCluster,
   hasPrivateMounts,
@@ -47,7 +46,7 @@ import { DecisionLog } from '../nemesis/index.ts';
 import type { PlayedScenario } from '../report/index.ts';
 import { findingShape, type NodeEnvironment, Secrets } from '../secrets/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
-import { attach, attachedGoals, seesCrashes } from './attached-run.ts';
+import { type AttachedTarget, attach, attachedGoals, seesCrashes } from './attached-run.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
@@ -160,7 +159,7 @@ class LocalRun {
   readonly #wallStart = performance.now();
   /** One of the two is set once the cluster is open. */
   #local: LocalCluster | undefined;
-  #attached: AttachedCluster | undefined;
+  #attached: AttachedTarget | undefined;
   #phases: RunPhases | undefined;
   #calls: CallRecorder | undefined;
   #faultCheck: FaultCheck | undefined;
@@ -256,6 +255,7 @@ class LocalRun {
       outcome: {
         ...outcome,
         remarks: [
+          this.#attached?.leftover() ?? [],
           remark ?? [],
           upgrades,
           outcome.remarks,

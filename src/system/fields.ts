@@ -133,6 +133,7 @@ export const fieldGroups: Table = {
     setUp: { ...hook(), settings: completeLaunch, ...yaml('command', 'A command that each node runs before its first start.') },
     bootstrap: hook(),
     prepare: hook(),
+    cleanUp: hook(),
     ports: {
       schema: that(
         'TCP ports by name, from 1 to 65535, at least { client, peer }',

@@ -30,6 +30,7 @@ export interface ReadsSettings<Config> {
   setUp?(launch: Configured<Core.NodeLaunch, Config>, cluster: Configured<Core.RunningCluster, Config>): unknown;
   bootstrap?(cluster: Configured<Core.RunningCluster, Config>): unknown;
   prepare?(cluster: Configured<Core.RunningCluster, Config>): unknown;
+  cleanUp?(cluster: Configured<Core.ClusterAfterRun, Config>, node: Core.NodeId): unknown;
   simulate?(launch: Configured<Core.SimulatedLaunch, Config>): Core.Host;
   access?(settings: Settings<Config>): Core.Access | undefined;
   version?(settings: Settings<Config>): Core.ProgramCommand;

@@ -2,8 +2,17 @@
  * Changes of etcd's members. A removed member exits, and its id is barred for good. So a node can only return empty, as a new member:
  * it joins as a learner, and is promoted when it has caught up.
  */
-import type { ControlledCluster, Json, JsonObject, NodeId, NodeLaunch, RunningCluster, ServiceFault } from '../../../src/core/index.ts';
-import { askQuorum, type Endpoint, post, refusedIf, unavailable } from './gateway.ts';
+import type {
+  ClusterAfterRun,
+  ControlledCluster,
+  Json,
+  JsonObject,
+  NodeId,
+  NodeLaunch,
+  RunState,
+  ServiceFault,
+} from '../../../src/core/index.ts';
+import { askQuorum, type Endpoint, type ProbedNode, post, refusedIf, unavailable } from './gateway.ts';
 
 /** `name` is absent until the member has started. */
 type Member = { readonly ID: string; readonly name?: string; readonly peerURLs: string[]; readonly isLearner?: boolean };
@@ -14,7 +23,15 @@ interface Replacement {
   isEmptied: boolean;
 }
 
-/** The address of the learner that never starts. */
+/** What a run knows about the learner that never starts. */
+interface UnusedLearner {
+  /** Set from when it was seen until it is removed. */
+  id: string | undefined;
+  /** The additions without an answer. Each may still be committed. */
+  openAdditions: number;
+}
+
+/** The address of the learner that never starts. Faultline recognizes its own member by it. */
 const UNUSED_URL = 'http://127.0.0.1:1';
 const LIST_PATH = '/v3/cluster/member/list';
 
@@ -50,11 +67,82 @@ function replacementKey(node: NodeId): string {
   return `replacementOf ${node}`;
 }
 
-async function addAndRemoveLearner(node: Endpoint): Promise<Json> {
+async function addAndRemoveLearner(node: ProbedNode): Promise<Json> {
+  const learner = unusedLearnerOf(node.state ?? {});
   // An earlier change may have been interrupted before it could remove its member.
-  const learner = (await findMember(node, UNUSED_URL)) ?? (await addLearner(node, UNUSED_URL));
-  await change(node, 'remove', { ID: learner.ID });
-  return { removed: [learner.ID] };
+  const { ID } = (await findUnusedLearner(node)) ?? (await addUnusedLearner(node, learner));
+  await removeUnusedLearner(node, ID, learner);
+  return { removed: [ID] };
+}
+
+async function addUnusedLearner(node: Endpoint, learner: UnusedLearner): Promise<Member> {
+  learner.openAdditions += 1;
+  try {
+    const member = await addLearner(node, UNUSED_URL);
+    learner.openAdditions -= 1;
+    return member;
+  } catch (cause) {
+    if (Object(cause).status !== 503) learner.openAdditions -= 1;
+    throw cause;
+  }
+}
+
+async function removeUnusedLearner(node: Endpoint, ID: string, learner: UnusedLearner): Promise<void> {
+  learner.id = ID;
+  await change(node, 'remove', { ID });
+  learner.id = undefined;
+}
+
+/** Removes the learner of a run that was killed. If that fails, `cleanUp` tries again. */
+export async function removeEarlierLearner(cluster: ClusterAfterRun): Promise<void> {
+  for (const node of cluster.nodes) {
+    const endpoint = endpointOf(cluster, node);
+    const found = await findUnusedLearner(endpoint).catch(() => undefined);
+    if (found !== undefined) return removeUnusedLearner(endpoint, found.ID, unusedLearnerOf(cluster.state)).catch(() => {});
+  }
+}
+
+/** etcd allows only one learner, so ours would keep the owner of the cluster from adding one. */
+export async function cleanUp(cluster: ClusterAfterRun, node: NodeId): Promise<void> {
+  const learner = unusedLearnerOf(cluster.state);
+  const mayBeLeft = (): boolean => learner.id !== undefined || learner.openAdditions > 0;
+  const endpoint = endpointOf(cluster, node);
+  try {
+    if (mayBeLeft()) {
+      await Promise.allSettled(cluster.nodes.map((each) => awaitProposals(cluster, each)));
+      await awaitProposals(cluster, node);
+    }
+    const found = await findUnusedLearner(endpoint);
+    if (found !== undefined) await removeUnusedLearner(endpoint, found.ID, learner);
+  } catch (cause) {
+    if (mayBeLeft()) throw new Error(describeLeftLearner(learner), { cause });
+  }
+}
+
+/**
+ * Writes an entry that changes nothing. It follows what the node has proposed before, so those changes are then applied or lost for good.
+ * A linearizable read would not wait for entries that are not committed yet.
+ */
+function awaitProposals(cluster: ClusterAfterRun, node: NodeId): Promise<unknown> {
+  const key = Buffer.from(`${cluster.keyPrefix}faultline-filler`).toString('base64');
+  return askQuorum(endpointOf(cluster, node), '/v3/kv/deleterange', { key });
+}
+
+function describeLeftLearner({ id }: UnusedLearner): string {
+  const what = `Faultline's learner ${UNUSED_URL} may be left in the cluster.`;
+  if (id === undefined) return `${what} If \`etcdctl member list\` shows it, remove it: etcdctl member remove ID`;
+  return `${what} Remove it: etcdctl member remove ${BigInt(id).toString(16)}`;
+}
+
+function unusedLearnerOf(state: RunState): UnusedLearner {
+  state['unusedLearner'] ??= { id: undefined, openAdditions: 0 } satisfies UnusedLearner;
+  return state['unusedLearner'] as UnusedLearner;
+}
+
+/** Ours never starts, so it is never promoted. */
+async function findUnusedLearner(node: Endpoint): Promise<Member | undefined> {
+  const member = await findMember(node, UNUSED_URL);
+  return member?.isLearner === true && !member.name ? member : undefined;
 }
 
 async function removeVoter(cluster: ControlledCluster): Promise<Json> {
@@ -110,8 +198,8 @@ function leaderEndpoint(cluster: ControlledCluster): Endpoint {
   return endpointOf(cluster, leader);
 }
 
-export function endpointOf(cluster: RunningCluster, node: NodeId): Endpoint {
-  return { host: cluster.hosts[node] ?? cluster.host, ports: cluster.ports(node), signal: cluster.signal };
+export function endpointOf(cluster: ClusterAfterRun, node: NodeId): Endpoint {
+  return { host: cluster.hosts[node] ?? '', ports: cluster.ports(node), signal: cluster.signal };
 }
 
 function peerUrlOf({ addresses }: ControlledCluster, node: NodeId): string {

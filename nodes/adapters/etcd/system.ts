@@ -4,7 +4,7 @@ import { isJsonObject, type Json, type NodeId, type RunningCluster, type System 
 import { defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
 import { type ProbedNode, post, readVariables, refusedIf } from './gateway.ts';
-import { endpointOf, joinFlags, memberChange, memberReplacement, readVoters } from './members.ts';
+import { cleanUp, endpointOf, joinFlags, memberChange, memberReplacement, readVoters, removeEarlierLearner } from './members.ts';
 import { plans } from './plans.ts';
 import { snapshot } from './snapshot.ts';
 import { prefixRange } from './values.ts';
@@ -63,6 +63,7 @@ export const etcd: System = defineSystem({
     };
   },
   prepare,
+  cleanUp,
   ready: '/version',
   status: readState,
   converged: (bodies) => new Set([...bodies.values()].map(describeData)).size === 1,
@@ -115,6 +116,7 @@ async function prepare(cluster: RunningCluster): Promise<void> {
   if (isJsonObject(header)) cluster.state['firstRevision'] = Number(header['revision']);
   // Other users of the cluster may compact it at any time.
   noteCompaction(cluster);
+  await removeEarlierLearner(cluster);
 }
 
 /** The first keys in their order, from the node's own copy. A zero byte as both ends means all keys. */

@@ -4,7 +4,14 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Db } from 'mongodb';
-import { type ControlledCluster, type Json, messageOf, type NodeId, type ServiceFault } from '../../../src/core/index.ts';
+import {
+  type ClusterAfterRun,
+  type ControlledCluster,
+  type Json,
+  messageOf,
+  type NodeId,
+  type ServiceFault,
+} from '../../../src/core/index.ts';
 import { isOutage, onServer, port, type Server, serverOf } from './driver.ts';
 import { type Member, memberNode, storedMembers } from './status.ts';
 
@@ -28,6 +35,12 @@ const passingErrors = new Set([
   'NewReplicaSetConfigurationIncompatible',
   'NodeNotFound',
 ]);
+
+/** A member of an attached replica set, with the settings that its owner has given it. */
+interface Removal {
+  readonly member: Member;
+  isUndone: boolean;
+}
 
 /** It stands in for `compact`, which has nothing to free in files as small as those of a run. */
 export const checkpoint: ServiceFault = {
@@ -63,7 +76,14 @@ async function remove(cluster: ControlledCluster, { mustEmpty }: { readonly must
   // A primary cannot remove itself.
   const primary = requirePrimary(cluster) === target ? await stepDown(cluster, target) : requirePrimary(cluster);
   const isTarget = (member: Member): boolean => memberNode(member, cluster.state) === target;
-  const version = await reconfigure(serverOf(cluster, primary), (members) => members.filter((member) => !isTarget(member)));
+  const version = await reconfigure(serverOf(cluster, primary), (members) => {
+    if (cluster.keyPrefix !== undefined) {
+      const member = members.find(isTarget);
+      if (member === undefined) throw refusal(`the primary does not know ${target} as a member`);
+      cluster.state[removalKey(target)] = { member, isUndone: false } satisfies Removal;
+    }
+    return members.filter((member) => !isTarget(member));
+  });
   return { removed: target, version };
 }
 
@@ -86,6 +106,8 @@ async function stepDown(cluster: ControlledCluster, node: NodeId): Promise<NodeI
 async function addAgain(cluster: ControlledCluster): Promise<Json> {
   const { state } = cluster;
   const [target = ''] = cluster.targets;
+  const removal = state[removalKey(target)] as Removal | undefined;
+  if (cluster.keyPrefix !== undefined && removal === undefined) return null;
   const isTarget = (member: Member): boolean => memberNode(member, state) === target;
   const stored = (await request(serverOf(cluster, requirePrimary(cluster)), storedMembers)).find(isTarget);
   if (stored?.newlyAdded === true) throw refusal(`${target} does not vote yet`);
@@ -97,10 +119,34 @@ async function addAgain(cluster: ControlledCluster): Promise<Json> {
   // Even if the target is still a member, a new version is needed: it overrules a removal whose outcome is unknown.
   const version = await reconfigure(serverOf(cluster, requirePrimary(cluster)), (members, next) => {
     if (members.some(isTarget)) return members;
+    if (removal !== undefined) return [...members, removal.member];
     // With an id that is used again, others could credit an emptied member with the writes that it had before.
     return [...members, { _id: cluster.nodes.length + next, host: `${target}:${port}` }];
   });
+  if (removal !== undefined) removal.isUndone = true;
   return { added: target, version };
+}
+
+/** Adds each member again whose removal has not ended. Only the primary accepts that. */
+export async function cleanUp(cluster: ClusterAfterRun, node: NodeId): Promise<void> {
+  const removals = cluster.nodes.flatMap((each) => (cluster.state[removalKey(each)] as Removal | undefined) ?? []);
+  for (const removal of removals.filter(({ isUndone }) => !isUndone)) {
+    const { member } = removal;
+    try {
+      await reconfigure(serverOf(cluster, node), (members) =>
+        members.some(({ host }) => host === member.host) ? members : [...members, member],
+      );
+      removal.isUndone = true;
+    } catch (cause) {
+      throw new Error(`${member.host} may be left out of the replica set. Add it at the primary: rs.add(${JSON.stringify(member)})`, {
+        cause,
+      });
+    }
+  }
+}
+
+function removalKey(node: NodeId): string {
+  return `removalOf ${node}`;
 }
 
 /** Resolves to the version of the new configuration, once a majority has it. */

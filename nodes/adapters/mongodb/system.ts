@@ -3,7 +3,7 @@ import type { DirectedPlan, RunningCluster, System } from '../../../src/core/ind
 import { type Configured, defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
 import { collectionName, databaseName, driverFor, onServer, port, replicaSet, serverOf } from './driver.ts';
-import { checkpoint, memberRemoval, memberReplacement } from './faults.ts';
+import { checkpoint, cleanUp, memberRemoval, memberReplacement } from './faults.ts';
 import { defaultConfig, drawSettings, launch } from './server.ts';
 import { converged, fetchMemberStatus, learnMembers, readStatus } from './status.ts';
 
@@ -41,6 +41,7 @@ export const mongodb: System = defineSystem({
   ready: (server) => onServer(server, async (database) => (await database.command({ ping: 1 }))['ok'] === 1),
   bootstrap,
   prepare: learnMembers,
+  cleanUp,
   status: (server) => onServer(server, (database) => fetchMemberStatus(database, server.state ?? {})),
   converged,
   epochName: 'term',

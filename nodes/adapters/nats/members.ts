@@ -6,7 +6,14 @@
  * replica is removed. Removing a whole server would not do: newer versions bar it for five minutes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ControlledCluster, type Json, majorityOf, type NodeId, type ServiceFault } from '../../../src/core/index.ts';
+import {
+  type ClusterAfterRun,
+  type ControlledCluster,
+  type Json,
+  majorityOf,
+  type NodeId,
+  type ServiceFault,
+} from '../../../src/core/index.ts';
 import { addressOf, asOperator, type Connection, refusal, replicaCount, stream } from './connection.ts';
 import { updateDescription } from './faults.ts';
 import { fetchReport } from './status.ts';
@@ -86,6 +93,25 @@ async function restoreTarget(cluster: ControlledCluster): Promise<void> {
   const isBack = (now: Members): boolean => now.voters.length === fullCount && now.voters.includes(target) && !now.behind.includes(target);
   if (!(await becomesTrue(cluster, isBack, APPLY_MS))) throw refusal(`${target} has no current replica yet`);
   cluster.state['isReplacing'] = false;
+}
+
+/** Gives the stream its number of replicas again if a replacement has not ended. JetStream chooses their servers. */
+export async function cleanUp(cluster: ClusterAfterRun, node: NodeId): Promise<void> {
+  if (cluster.state['isReplacing'] !== true) return;
+  const fullCount = replicaCount(cluster.nodes);
+  const isRestored = await asOperator(addressOf(cluster, node, 'client'), async (connection) => {
+    await updateDescription(connection);
+    const { voters, wantedCount } = await readMembers(connection);
+    if (voters.length === fullCount && wantedCount === fullCount) return true;
+    // Only a change of the number makes JetStream look for a server.
+    if (wantedCount === fullCount) await connection.manager.streams.update(stream, { num_replicas: voters.length });
+    await connection.manager.streams.update(stream, { num_replicas: fullCount });
+    // The next call would remove a replica that does not show yet.
+    await sleep(APPLY_MS, undefined, { signal: cluster.signal });
+    return false;
+  }).catch(() => false);
+  if (!isRestored)
+    throw new Error(`The stream ${stream} may lack a replica. Restore it: nats stream edit ${stream} --replicas ${fullCount}`);
 }
 
 /** A removal deletes a copy of the data, so a careful operator first looks at the other copies. */

@@ -3,7 +3,7 @@ import { defineSystem } from '../../../src/system/index.ts';
 import { bucketClient, listClient } from './bucket.ts';
 import { defaultConfig, launch } from './config.ts';
 import { snapshot, streamUpdate } from './faults.ts';
-import { memberReplacement } from './members.ts';
+import { cleanUp, memberReplacement } from './members.ts';
 import { describeStream, fetchReport, haveReplicasConverged, readStatus } from './status.ts';
 import { watchClient } from './watch.ts';
 import { getPut, putList } from './workloads.ts';
@@ -42,6 +42,7 @@ export const nats: System = defineSystem({
   tolerates: (kind) => kind !== 'bit-rot',
   timing: () => ({ roundMs: 1000, failoverMs: [4000, 10_000] }),
   faults: { 'stream-update': streamUpdate, snapshot, 'member-replacement': memberReplacement },
+  cleanUp,
   durable: true,
   // A server acknowledges writes before it syncs them, so the power cut of even one node can lose some. Kills lose none.
   defaultFaults: [

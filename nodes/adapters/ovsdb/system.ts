@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import {
   type Address,
+  type ClusterAfterRun,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -14,6 +15,7 @@ import {
   type NodeLaunch,
   type Operation,
   packageUrl,
+  type RunState,
   type System,
 } from '../../../src/core/index.ts';
 import {
@@ -121,9 +123,10 @@ export const ovsdb: System = defineSystem({
       description: 'makes the leader change how long nodes wait for a leader, by a millisecond',
       isInstant: true,
       target: 'leader',
-      begin: ({ host, ports }) => ask({ host, port: ports.status }, changeElectionTimer),
+      begin: ({ host, ports, state = {} }) => ask({ host, port: ports.status }, (control) => changeElectionTimer(control, state)),
     },
   },
+  cleanUp: restoreElectionTimer,
   plans,
   client: asyncClient({
     open: (address) => JsonRpcConnection.open(address),
@@ -156,12 +159,36 @@ function refusedIf(message: RegExp): (error: Error) => never {
   };
 }
 
-async function changeElectionTimer(connection: JsonRpcConnection): Promise<Json> {
-  const status = String(await connection.ask('cluster/status', [database]));
-  const present = Number(/^Election timer: (\d+)/m.exec(status)?.[1]);
-  return connection
-    .ask('cluster/change-election-timer', [database, `${present + (present % 2 === 0 ? 1 : -1)}`])
+async function changeElectionTimer(control: JsonRpcConnection, state: RunState): Promise<Json> {
+  const presentMs = electionTimerIn(String(await control.ask('cluster/status', [database])));
+  state['firstElectionMs'] ??= presentMs;
+  return setElectionTimer(control, presentMs + (presentMs % 2 === 0 ? 1 : -1));
+}
+
+function setElectionTimer(control: JsonRpcConnection, electionMs: number): Promise<Json> {
+  return control
+    .ask('cluster/change-election-timer', [database, `${electionMs}`])
     .catch(refusedIf(/must be changed through leader|change pending/));
+}
+
+function electionTimerIn(status: string): number {
+  return Number(/^Election timer: (\d+)/m.exec(status)?.[1]);
+}
+
+/** A change is answered before it is committed, so only a later call sees that it has succeeded. */
+async function restoreElectionTimer({ hosts, ports, state, signal }: ClusterAfterRun, node: NodeId): Promise<void> {
+  const firstMs = state['firstElectionMs'];
+  if (typeof firstMs !== 'number') return;
+  const isRestored = await ask({ host: hosts[node] ?? '', port: ports(node).status }, async (control) => {
+    signal.addEventListener('abort', () => control.close());
+    const status = String(await control.ask('cluster/status', [database]));
+    if (/^Role: leader/m.test(status) && electionTimerIn(status) === firstMs && !status.includes('(changing to ')) return true;
+    await setElectionTimer(control, firstMs);
+    return false;
+  }).catch(() => false);
+  if (isRestored) return;
+  const command = `ovs-appctl -t SOCKET cluster/change-election-timer ${database} ${firstMs}`;
+  throw new Error(`The election timer may be left changed. Restore it at the leader: ${command}`);
 }
 
 const relay = fileURLToPath(packageUrl('dist/nodes/adapters/ovsdb/relay-main.js'));

@@ -2,13 +2,21 @@
  * Changes of the voters by dynamic reconfiguration. A removed server goes on as a follower without a vote. Each change names the version of
  * the configuration that it replaces, so a delayed request cannot undo a later one.
  */
-import type { ControlledCluster, Json, NodeId, ServiceFault } from '../../../src/core/index.ts';
-import { inSession, isServing, type Server, serverOf, unavailable } from './commands.ts';
+import type { ClusterAfterRun, ControlledCluster, Json, NodeId, ServiceFault } from '../../../src/core/index.ts';
+import { ask, inSession, isServing, type Server, serverOf, unavailable } from './commands.ts';
 import type { Session } from './session.ts';
 import { ports, SUPERUSER_LOGIN, serverId, serverLine } from './settings.ts';
 
 /** How far the present change has come. */
 type Stage = 'unchanged' | 'removing' | 'adding';
+
+/** A server of an attached ensemble, whose id and addresses are not those that Faultline would give it. */
+interface Removal {
+  readonly id: string;
+  /** Its line in the configuration. */
+  readonly line: string;
+  isUndone: boolean;
+}
 
 const REQUEST_TIMEOUT_MS = 4000;
 
@@ -29,8 +37,13 @@ export const memberReplacement: ServiceFault = {
 
 /** The voters in the answer to `conf`, or in the znode of the configuration. */
 export function votersIn(configuration: string, nodes: readonly NodeId[]): NodeId[] {
-  const ids = [...configuration.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, id]) => id);
-  return nodes.filter((node) => ids.includes(serverId(nodes, node)));
+  const lines = voterLines(configuration);
+  return nodes.filter((node) => lines.has(serverId(nodes, node)));
+}
+
+/** By the ids of the servers. */
+function voterLines(configuration: string): ReadonlyMap<string, string> {
+  return new Map([...configuration.matchAll(/^server\.(\d+)=.*:participant.*/gm)].map(([line, id = '']) => [id, line]));
 }
 
 async function beginRemoval(cluster: ControlledCluster): Promise<Json> {
@@ -54,16 +67,54 @@ async function restoreVoter(cluster: ControlledCluster, { empties }: { readonly 
   if (!cluster.isUp(target)) await cluster.start(target);
   // A voter without data could help to elect a leader that lacks committed writes.
   if (!(await isServing(withTimeout(cluster, target)))) throw unavailable(`${target} has not caught up yet`);
-  await atLeader(cluster, async (session, { voters, version }) => {
-    if (!voters.includes(target)) await session.reconfigure({ joining: `${serverLine(cluster.hosts, target)};${ports.client}`, version });
+  const line = `${serverLine(cluster.hosts, target)};${ports.client}`;
+  await add(leaderOf(cluster), removalOf(cluster, target) ?? { id: serverId(cluster.nodes, target), line, isUndone: false });
+}
+
+/** Adds each server again whose removal has not ended. Any server passes that on to the leader. */
+export async function cleanUp(cluster: ClusterAfterRun, node: NodeId): Promise<void> {
+  const removals = cluster.nodes.flatMap((each) => removalOf(cluster, each) ?? []);
+  for (const removal of removals.filter(({ isUndone }) => !isUndone)) {
+    try {
+      await add(withTimeout(cluster, node), removal);
+    } catch (cause) {
+      throw new Error(`Server ${removal.id} may be left out of the ensemble. Add it in zkCli.sh: reconfig -add ${removal.line}`, { cause });
+    }
+  }
+}
+
+async function add(server: Server, removal: Removal): Promise<void> {
+  await asSuperuser(server, async (session, { voters, version }) => {
+    if (!voters.has(removal.id)) await session.reconfigure({ joining: removal.line, version });
+  });
+  removal.isUndone = true;
+}
+
+async function remove(cluster: ControlledCluster, target: NodeId): Promise<void> {
+  const isAttached = cluster.keyPrefix !== undefined;
+  const id = isAttached ? (removalOf(cluster, target)?.id ?? (await askForId(cluster, target))) : serverId(cluster.nodes, target);
+  await asSuperuser(leaderOf(cluster), async (session, { voters, version }) => {
+    const line = voters.get(id);
+    if (isAttached && line !== undefined) cluster.state[removalKey(target)] = { id, line, isUndone: false } satisfies Removal;
+    if (isAttached && removalOf(cluster, target) === undefined) throw unavailable(`${target} is no voter`);
+    setStage(cluster, 'removing');
+    if (line !== undefined) await session.reconfigure({ leaving: id, version });
   });
 }
 
-function remove(cluster: ControlledCluster, target: NodeId): Promise<void> {
-  return atLeader(cluster, async (session, { voters, version }) => {
-    setStage(cluster, 'removing');
-    if (voters.includes(target)) await session.reconfigure({ leaving: serverId(cluster.nodes, target), version });
-  });
+async function askForId(cluster: ControlledCluster, node: NodeId): Promise<string> {
+  const answer = await ask(withTimeout(cluster, node), 'conf').catch(() => '');
+  const id = /^serverId=(\d+)/m.exec(answer)?.[1];
+  if (id === undefined) throw unavailable(`${node} has not answered the command conf with its id`);
+  return id;
+}
+
+function removalOf({ state }: ClusterAfterRun, node: NodeId): Removal | undefined {
+  return state[removalKey(node)] as Removal | undefined;
+}
+
+function removalKey(node: NodeId): string {
+  return `removalOf ${node}`;
 }
 
 function setStage({ state }: ControlledCluster, stage: Stage): void {
@@ -71,23 +122,28 @@ function setStage({ state }: ControlledCluster, stage: Stage): void {
 }
 
 interface Configuration {
-  readonly voters: readonly NodeId[];
+  /** The line of each voter, by its id. */
+  readonly voters: ReadonlyMap<string, string>;
   readonly version: bigint;
 }
 
 /** Opening a session is a write, so the configuration has all changes that were committed before. */
-async function atLeader(cluster: ControlledCluster, act: (session: Session, configuration: Configuration) => Promise<void>): Promise<void> {
-  const leader = cluster.leader?.();
-  if (leader === undefined) throw unavailable('no server leads');
-  await inSession(withTimeout(cluster, leader), async (session) => {
+async function asSuperuser(server: Server, act: (session: Session, configuration: Configuration) => Promise<void>): Promise<void> {
+  await inSession(server, async (session) => {
     await session.logIn(SUPERUSER_LOGIN);
     const configuration = (await session.get('/zookeeper/config'))?.data ?? '';
     const version = /^version=(\w+)/m.exec(configuration)?.[1];
     if (version === undefined) throw new Error(`expected a version in /zookeeper/config, got ${JSON.stringify(configuration)}`);
-    await act(session, { voters: votersIn(configuration, cluster.nodes), version: BigInt(`0x${version}`) });
+    await act(session, { voters: voterLines(configuration), version: BigInt(`0x${version}`) });
   });
 }
 
-function withTimeout(cluster: ControlledCluster, node: NodeId): Server {
+function leaderOf(cluster: ControlledCluster): Server {
+  const leader = cluster.leader?.();
+  if (leader === undefined) throw unavailable('no server leads');
+  return withTimeout(cluster, leader);
+}
+
+function withTimeout(cluster: ClusterAfterRun, node: NodeId): Server {
   return { ...serverOf(cluster, node), signal: AbortSignal.any([cluster.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]) };
 }

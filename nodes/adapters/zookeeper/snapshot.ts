@@ -9,7 +9,6 @@ import { inSession, type Server } from './commands.ts';
 import { ANY_VERSION, type Session } from './session.ts';
 import { LOG_SIZE_MAX_KIB } from './settings.ts';
 
-const FILLER_PATH = '/faultline-filler';
 const SESSION_COUNT = 20;
 const WRITES_PER_SESSION = 30;
 const TRANSACTIONS_IN_MEMORY = 500;
@@ -24,15 +23,16 @@ export const snapshot: ServiceFault = {
   begin: fillLog,
 };
 
-async function fillLog(server: Server): Promise<Json> {
+async function fillLog(server: Server & { readonly keyPrefix?: string }): Promise<Json> {
   // Each session listens to the signal, and Node warns of more than ten listeners.
   setMaxListeners(0, server.signal);
-  await Promise.all(Array.from({ length: SESSION_COUNT }, () => inSession(server, writeFiller)));
+  const path = `/${server.keyPrefix ?? ''}faultline-filler`;
+  await Promise.all(Array.from({ length: SESSION_COUNT }, () => inSession(server, (session) => writeFiller(session, path))));
   return { writes: SESSION_COUNT * WRITES_PER_SESSION };
 }
 
-async function writeFiller(session: Session): Promise<void> {
+async function writeFiller(session: Session, path: string): Promise<void> {
   const filler = 'x'.repeat(FILLER_BYTES);
-  await session.create(FILLER_PATH, '');
-  for (let count = 0; count < WRITES_PER_SESSION; count += 1) await session.set(FILLER_PATH, filler, ANY_VERSION);
+  await session.create(path, '');
+  for (let count = 0; count < WRITES_PER_SESSION; count += 1) await session.set(path, filler, ANY_VERSION);
 }

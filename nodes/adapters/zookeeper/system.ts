@@ -5,7 +5,7 @@ import { FaultlineError, isJsonObject, type RunningCluster, type System } from '
 import { defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
 import { ask, isServing, serverOf } from './commands.ts';
-import { memberRemoval, memberReplacement, votersIn } from './members.ts';
+import { cleanUp, memberRemoval, memberReplacement, votersIn } from './members.ts';
 import { plans } from './plans.ts';
 import { defaultConfig, ports, prepareRejoin, propertiesOf, SYNC_LIMIT, setUp } from './settings.ts';
 import { snapshot } from './snapshot.ts';
@@ -25,6 +25,7 @@ export const zookeeper: System = defineSystem({
   fileSystem: 'ext4',
   setUp,
   bootstrap,
+  cleanUp,
   launch(launch) {
     const { dataFolder, config, args } = launch;
     prepareRejoin(launch);

@@ -30,7 +30,7 @@ import {
 } from '../../core/index.ts';
 import { Secrets, type ShapeOf } from '../../secrets/index.ts';
 import { mapServices, mistakeIn } from '../../system/resolve.ts';
-import { attach } from '../attached-run.ts';
+import { type AttachedTarget, attach } from '../attached-run.ts';
 import { ClientProgram } from '../client-program/client-program.ts';
 import { RunSystem } from '../phases/run-system.ts';
 import type { Expansion } from '../plan/expand.ts';
@@ -66,7 +66,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const { plan } = expansion;
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
-  const state: { cluster?: RealCluster; mistake?: FaultlineError | undefined } = {};
+  const state: { cluster?: RealCluster; target?: AttachedTarget; mistake?: FaultlineError | undefined } = {};
   const secrets = new Secrets({}, declarationsOf(plan, expansion.system));
   let works = true;
   let lastAdvice = '';
@@ -98,6 +98,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   };
   const tryRunning = async (attachment: Attachment, common: CommonSettings): Promise<void> => {
     const cluster = await attach(attachment, { ...common, plan, secrets });
+    state.target = cluster;
     const trial = beginTrial(cluster);
     const reports = new NodeReports(cluster, system);
     await tryAttached(trial, attachment);
@@ -156,6 +157,8 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     );
     if (unclosed !== undefined && system.attachment !== undefined)
       report({ what: 'all faults are undone', works: false, advice: unclosed.message });
+    const leftover = state.target?.leftover();
+    if (leftover !== undefined) report({ what: 'the module has left a change in the cluster', works: true, advice: leftover });
     try {
       if (logFolder !== undefined) keepLogs(join(runFolder, 'logs'), logFolder);
     } catch (error) {

@@ -50,7 +50,7 @@ function attachedSystem(system: ResolvedSystem, attachment: Attachment): Resolve
 
 /** Behind an endpoint, two statuses may come from different nodes, so they show no roles or progress. */
 function attachedService(service: ResolvedService, { isEndpoint, logs }: Attachment): ResolvedService {
-  const { launch, prepare, readyTimeout, access, publicEnv } = service.nodes;
+  const { launch, prepare, cleanUp, readyTimeout, access, publicEnv } = service.nodes;
   const {
     readLog: _readLog,
     observe: _observe,
@@ -59,7 +59,7 @@ function attachedService(service: ResolvedService, { isEndpoint, logs }: Attachm
     snapshotPattern,
     ...observation
   } = service.observation;
-  const kept = Object.entries({ launch, prepare, readyTimeout, access, publicEnv }).filter(([, value]) => value !== undefined);
+  const kept = Object.entries({ launch, prepare, cleanUp, readyTimeout, access, publicEnv }).filter(([, value]) => value !== undefined);
   return {
     ...service,
     nodes: Object.fromEntries(kept) as unknown as ResolvedService['nodes'],

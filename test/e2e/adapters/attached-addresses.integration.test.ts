@@ -84,7 +84,7 @@ async function expectOnlyGivenAddresses(system: ResolvedSystem, target: Target):
 
 function callsOf(system: ResolvedSystem, target: Target): Call[] {
   const { ready, status } = system.services[0].probes;
-  const { prepare } = system.services[0].nodes;
+  const { prepare, cleanUp } = system.services[0].nodes;
   const { nodes } = target;
   const calls: Call[] = [
     { name: 'ready', nodes: [ASKED], mustDial: true, act: (signal) => target.probe(ready ?? status, signal) },
@@ -100,6 +100,9 @@ function callsOf(system: ResolvedSystem, target: Target): Call[] {
     // The harness itself sends the requests to a leader.
     else if (!('reads' in request)) calls.push({ name, nodes: [ASKED], mustDial: false, act: (signal) => target.probe(request, signal) });
   }
+  // The faults before it have left their notes in the state.
+  if (cleanUp !== undefined)
+    calls.push({ name: 'cleanUp', nodes, mustDial: false, act: (signal) => cleanUp(target.cluster(system, signal), ASKED) });
   return calls;
 }
 
@@ -169,7 +172,7 @@ class Target {
 
   probe(probe: Probe, signal?: AbortSignal): Promise<unknown> {
     const place = { node: ASKED, host: this.#address(ASKED).host, ports: this.#ports(ASKED) };
-    const node = { ...place, runId: 'test', credentials: {}, runState: {}, keyPrefix, programs: {} };
+    const node = { ...place, runId: 'test', credentials: {}, runState: this.#state, keyPrefix, programs: {} };
     return new Promise((resolve, reject) => {
       const cancel = probeNode(probe, node, this.#clock, (result) => {
         if ('answer' in result) resolve(result.answer);

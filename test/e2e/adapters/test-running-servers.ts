@@ -164,20 +164,20 @@ function prefixesOf(names: readonly string[]): string[] {
   return [...new Set(names.flatMap((name) => prefixPattern.exec(name)?.[0] ?? []))];
 }
 
-function startServer(file: string, args: readonly string[], options = {}): ChildProcess {
+export function startServer(file: string, args: readonly string[], options = {}): ChildProcess {
   const child = spawn(file, args, { ...options, stdio: 'ignore', detached: true });
   killAfterFile(child);
   return child;
 }
 
-async function stopServers(children: readonly ChildProcess[], signal: NodeJS.Signals): Promise<void> {
+export async function stopServers(children: readonly ChildProcess[], signal: NodeJS.Signals): Promise<void> {
   const running = children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
   const exits = running.map((child) => once(child, 'exit'));
   for (const child of running) child.kill(signal);
   await Promise.all(exits);
 }
 
-async function freePorts(count: number): Promise<number[]> {
+export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, host));
   await Promise.all(servers.map((server) => once(server, 'listening')));
   const ports = servers.map((server) => (server.address() as AddressInfo).port);

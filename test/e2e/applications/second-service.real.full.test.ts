@@ -330,6 +330,6 @@ describe.skipIf(possible !== true)('in namespaces', () => {
 
 it('covers every field of a service', () => {
   const ofServices = [...fields].flatMap(([name, { scope }]) => (scope === 'service' ? name : []));
-  // Only an attached run uses `prepare` and `stopPattern`, and an application cannot be attached.
-  expect([...tested, 'prepare', 'stopPattern'].sort()).toEqual(ofServices.sort());
+  // Only an attached run uses these three, and an application cannot be attached.
+  expect([...tested, 'prepare', 'cleanUp', 'stopPattern'].sort()).toEqual(ofServices.sort());
 });
