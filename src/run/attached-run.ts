@@ -4,8 +4,8 @@ import { callBack, type ServiceCredentials } from '../cluster/local/index.ts';
 import {
   type Attachment,
   attachmentCommands,
-  capitalize,
   type ClusterAfterRun,
+  capitalize,
   defined,
   type Goal,
   goal,

@@ -9,7 +9,6 @@ import {
   type Attachment,
   type Bound,
   type Clock,
-  commandForNode,
   Deadline,
   defined,
   FaultlineError,
@@ -25,7 +24,7 @@ import { type Outages, type ProbeResult, readyBound } from '../local/index.ts';
 import type { Host, NodeCommands } from './host/index.ts';
 import type { NodeLog } from './node-log.ts';
 import { allowsPlannedStops, type FaultWindow, LOG_LAG_MS, PlannedStops, type StopCounts } from './planned-stops.ts';
-import { refusal } from './target.ts';
+import { nodeCommandsOf, refusal } from './target.ts';
 
 const ASK_AGAIN_MS: Ms = 50;
 /** How often the host is asked for the process of a node that should run, and for that of a killed, stopped or paused one. */
@@ -86,9 +85,7 @@ export class AttachedNode {
   #lastVerdict: Promise<void> = Promise.resolve();
 
   constructor(name: NodeId, address: Address, host: Host | undefined, log: NodeLog, context: AttachedNodeContext) {
-    const { attachment } = context;
-    const own = (command: string | undefined): string | undefined => command && commandForNode(command, attachment, name);
-    const pid = own(attachment.pid);
+    const commands = nodeCommandsOf(context.attachment, name);
     this.name = name;
     this.log = log;
     this.#address = address;
@@ -98,8 +95,7 @@ export class AttachedNode {
       // A manager may resume a paused process so that it can stop.
       if (this.#stops.addLine(line)) context.outages.end(name);
     });
-    if (host !== undefined && pid !== undefined)
-      this.remote = { host, commands: { node: name, pid, ...defined({ kill: own(attachment.kill), start: own(attachment.start) }) } };
+    if (host !== undefined && commands !== undefined) this.remote = { host, commands };
   }
 
   /** Waits until the node answers, and finds its process. */

@@ -35,7 +35,7 @@ function whyNot(kind: string, attachment: Attachment): string | undefined {
   return acts.on === 'clocks' ? NO_CLOCKS : NO_DISKS;
 }
 
-export function whyNoPartitions(attachment: Attachment): string | undefined {
+function whyNoPartitions(attachment: Attachment): string | undefined {
   const { file, nodes } = attachment;
   if (!hasHosts(attachment)) return `partitions need \`exec\` in ${file}`;
   const hosts = Object.keys(nodes).map((node) => hostKeyOf(attachment, node));

@@ -5,5 +5,5 @@
  */
 export { type AttachedCluster, openAttachedCluster } from './attached-cluster.ts';
 export { attachedCapabilities, seesRestarts } from './capabilities.ts';
-export { surveyTarget } from './survey.ts';
 export { allowsPlannedStops } from './planned-stops.ts';
+export { surveyTarget } from './survey.ts';

@@ -59,11 +59,20 @@ describe.for(shells)('a host with $shell', ({ transport, isMissing, shell }) => 
     const host = await open();
     const processOf = (pid: string): Promise<string | undefined> => host.processOf({ node: 'n1', pid });
     for (const pid of ['true', 'echo 0', 'cat /run/none', 'echo 4000000']) expect(await processOf(pid)).toBeUndefined();
-    await expect(processOf('echo 1')).rejects.toMatchObject(errorWith('bad-pid', '`--init`'));
     await expect(processOf('echo 7; echo 8')).rejects.toMatchObject(errorWith('bad-pid', 'several pids (7 8)'));
     await expect(processOf('echo MainPID=7')).rejects.toMatchObject(errorWith('bad-pid', 'printed "MainPID=7"'));
     await expect(processOf('echo -1')).rejects.toMatchObject(errorWith('bad-pid', 'printed "-1"'));
     await expect(processOf('no-such-program')).rejects.toMatchObject(errorWith('bad-pid', 'not found'));
+  });
+
+  it('sends no signal to process 1, and names the keys that can', async () => {
+    const host = await open();
+    const node = { node: 'n1', pid: 'echo 1' };
+    const why = expect.stringMatching(/process 1.*`engine` and `container`/);
+    expect(await host.lacks(node)).toEqual({ pause: why, kill: why });
+    expect(await host.lacks({ ...node, kill: 'kill 1' })).toEqual({ pause: why });
+    await expect(host.pause(node)).rejects.toMatchObject(errorWith('not-permitted', 'process 1'));
+    await expect(host.kill(node)).rejects.toMatchObject(errorWith('not-permitted', 'process 1'));
   });
 
   it.runIf(transport === 'ssh')('does not pause its own connection', async () => {
