@@ -59,7 +59,7 @@ export interface StepTiming {
 
 /**
  * `in-force`: the fault was active. `idle`: its rules were set, but no message met them; or a node refused what the fault asked for.
- * `merged`: its target was already down. `missing`: it never became active.
+ * `merged`: its target was already down, or in an attached cluster an end of each link that it cuts. `missing`: it never became active.
  */
 export type FaultState = 'in-force' | 'idle' | 'merged' | 'missing';
 

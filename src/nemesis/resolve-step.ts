@@ -30,6 +30,7 @@ import { type ClusterFaultContext, createClusterFault, isControl } from './clust
 import { createCommandFault } from './command-fault.ts';
 import type { LoadGate } from './load-gate.ts';
 import { createMemberFault } from './member-fault.ts';
+import { mergedWithOutages } from './merged-partition.ts';
 import { createRepeatedFault, isRepeatable, type RepeatedFaultContext } from './repeated-fault.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext, targetOfPartition } from './targets.ts';
@@ -173,6 +174,7 @@ function linkFault(step: FaultStep, order: number, links: readonly Link[], conte
   const rule = linkRuleOf(step);
   const ruled = rule === undefined ? [] : rulesFor(rule, links, context);
   const fault = createLinkFault(step.id, order, context.links, ruled, context.cluster.awaitLinks);
+  if (context.cluster.awaitLinks !== undefined) return mergedWithOutages(fault, links, context);
   if (step.kind !== 'reset' || step.holdMs === undefined) return fault;
   const { holdMs } = step;
   const hold = createLinkFault(`${step.id} hold`, order, context.links, rulesFor({ kind: 'hold' }, links, context));
