@@ -36,7 +36,7 @@ export interface Attachment {
   readonly survey?: { readonly lacks?: HostLacks; readonly repaired?: readonly NodeId[]; readonly refusal?: Error };
 }
 
-export interface AttachedContainer {
+interface AttachedContainer {
   /** A command that takes Docker's arguments. */
   readonly engine: string;
   /** With placeholders. */

@@ -32,12 +32,10 @@ interface AttachSettings {
   readonly secrets: Secrets;
 }
 
-export interface AttachedTarget extends AttachedCluster {
-  /** After `close`: what the module's `cleanUp` could not undo. */
-  leftover(): string | undefined;
-}
-
-export async function attach(attachment: Attachment, { plan, secrets, credentials, ...settings }: AttachSettings): Promise<AttachedTarget> {
+export async function attach(
+  attachment: Attachment,
+  { plan, secrets, credentials, ...settings }: AttachSettings,
+): Promise<AttachedCluster> {
   learnSecrets(attachment, secrets);
   const cluster = await openAttachedCluster({
     ...settings,
@@ -55,7 +53,7 @@ export async function attach(attachment: Attachment, { plan, secrets, credential
   };
   return {
     ...cluster,
-    leftover: () => leftover,
+    leftovers: () => [...cluster.leftovers(), ...(leftover === undefined ? [] : [leftover])],
     // The module needs nodes that serve, so the other faults end first.
     close: (done) => cluster.close((error) => callBack(cleanUpModule(), () => done(error))),
   };

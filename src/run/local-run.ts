@@ -1,4 +1,5 @@
 import { performance } from 'node:perf_hooks';
+import type { AttachedCluster } from '../cluster/attached/index.ts';
 import {
   createLocalCluster,
   hasPrivateMounts,
@@ -46,7 +47,7 @@ import { DecisionLog } from '../nemesis/index.ts';
 import type { PlayedScenario } from '../report/index.ts';
 import { findingShape, type NodeEnvironment, Secrets } from '../secrets/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
-import { type AttachedTarget, attach, attachedGoals, seesCrashes } from './attached-run.ts';
+import { attach, attachedGoals, seesCrashes } from './attached-run.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
@@ -159,7 +160,7 @@ class LocalRun {
   readonly #wallStart = performance.now();
   /** One of the two is set once the cluster is open. */
   #local: LocalCluster | undefined;
-  #attached: AttachedTarget | undefined;
+  #attached: AttachedCluster | undefined;
   #phases: RunPhases | undefined;
   #calls: CallRecorder | undefined;
   #faultCheck: FaultCheck | undefined;
@@ -255,7 +256,7 @@ class LocalRun {
       outcome: {
         ...outcome,
         remarks: [
-          this.#attached?.leftover() ?? [],
+          this.#attached?.leftovers() ?? [],
           remark ?? [],
           upgrades,
           outcome.remarks,
@@ -287,7 +288,7 @@ class LocalRun {
   #goalsOfWorld(): Goal[] {
     const { plan, system } = this.#options;
     if (system.attachment !== undefined)
-      return [...plannedRestartGoals(plan, system, this.#attached), ...attachedGoals(plan, system, system.attachment, this.#attached)];
+      return [...plannedRestartGoals(system, this.#attached), ...attachedGoals(plan, system, system.attachment, this.#attached)];
     return this.#local === undefined ? [] : processGoals(this.#local, this.#bypass);
   }
 

@@ -13,20 +13,12 @@ export function checkersWithoutBoots(plan: Plan, system: ResolvedSystem): string
   return blindCheckersOf(system).flatMap(({ name }) => (plan.checkers.includes(name) ? name : []));
 }
 
-/** Open goals, so that a pass names what the planned restarts may have hidden. */
-export function plannedRestartGoals(plan: Plan, system: ResolvedSystem, cluster: AttachedCluster | undefined): Goal[] {
-  const ofCrashes = {
-    test: 'crashes during faults',
-    lack: 'they could not be told from planned stops',
-    advice: adviceOnStops(system),
-  };
-  const ofCheckers = checkersWithoutBoots(plan, system).map((name) => ({
-    test: `the rules of ${name} that compare two statuses of a node`,
-    lack: 'a manager may restart the node between them',
-    advice: 'Test these in a run without --attach',
-  }));
-  const lacked = [...(cluster?.hasUnprovenStops() === true ? [ofCrashes] : []), ...ofCheckers];
-  return lacked.map((text) => goal({ ...text, what: `the run covers ${text.test}`, required: false }, false));
+/** An open goal, so that a pass names what the planned restarts may have hidden. */
+export function plannedRestartGoals(system: ResolvedSystem, cluster: AttachedCluster | undefined): Goal[] {
+  if (cluster?.hasUnprovenStops() !== true) return [];
+  const test = 'crashes during faults';
+  const lack = 'they could not be told from planned stops';
+  return [goal({ test, lack, advice: adviceOnStops(system), what: `the run covers ${test}`, required: false }, false)];
 }
 
 function adviceOnStops({ attachment, services }: ResolvedSystem): string {

@@ -24,6 +24,8 @@ export interface AttachedCluster extends RealCluster {
   hasWholeLogs(): boolean;
   /** Set if the traffic between nodes may have passed the partitions of the run. A sentence with the remedy. */
   doubtOfPartitions(): string | undefined;
+  /** After `close`: what may not be undone, each with the command that undoes it. */
+  leftovers(): string[];
   /** Whether only `plannedRestarts` has excused the end of a process. */
   hasUnprovenStops(): boolean;
 }
@@ -90,6 +92,7 @@ export async function openAttachedCluster(options: AttachedOptions): Promise<Att
     logTimeOf: (node, line) => nodes.get(node)?.log.timeOf(line),
     remarks: () => attachmentRemarks(parts),
     loss: () => parts.loss,
+    leftovers: () => parts.describeLeftFaults(),
     doubtOfPartitions: () => parts.cuts?.doubt,
     hasWholeLogs: () => attachment.logs !== undefined && [...nodes.values()].every(({ log }) => log.endedBy === undefined),
     drive: (main, done) => drive.run((finish) => (parts.loss === undefined ? main(finish) : finish(parts.loss)), done),

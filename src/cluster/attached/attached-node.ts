@@ -315,7 +315,7 @@ export class AttachedNode {
     // The command `pid` may name nothing for a moment, as when its file is written anew.
     const hasEnded = known !== undefined && found !== known && !(await host.isRunning(this.name, known).catch(() => true));
     if (changeCount !== this.#changeCount || this.#context.signal.aborted) return;
-    if (this.#isKilled && found !== undefined) this.#returned();
+    if (this.#isKilled && found !== undefined) return this.#returned();
     if (this.state === 'down') return;
     if (hasEnded) this.#ended(isDuringFaults);
     if (hasEnded || known === undefined) this.#adopt(found);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Attachment,
+  addTo,
   commandForNode,
   FaultlineError,
   type HostLacks,
@@ -197,6 +198,16 @@ export class AttachedParts {
   get repaired(): NodeId[] {
     const bySurvey = this.options.attachment.survey?.repaired ?? [];
     return [...this.#hosts].filter(([node, { wasRepaired }]) => wasRepaired || bySurvey.includes(node)).map(([node]) => node);
+  }
+
+  /** After `close`. Nobody can tell from here whether the watchdog of a lost host lives. */
+  describeLeftFaults(): string[] {
+    const nodesByHost = new Map<Host, NodeId[]>();
+    for (const [node, host] of this.#hosts) if (host.repairs.length > 0) addTo(nodesByHost, host, node);
+    return [...nodesByHost].map(
+      ([{ repairs }, nodes]) =>
+        `faults may be left on ${nodes.join(', ')} until the next run. To undo them now, run on that host: ${repairs.join('; ')}`,
+    );
   }
 
   /** The function of a module's fault may isolate a node, although the plan has no partition. */

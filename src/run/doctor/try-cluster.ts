@@ -42,11 +42,12 @@ export async function tryWithoutFaults(trial: Trial, cluster: LocalCluster): Pro
 }
 
 /** The cluster was opened, so the target has consented and its nodes answer. */
-export async function tryAttached(trial: Trial, { name, pid, reset }: Attachment): Promise<void> {
+export async function tryAttached(trial: Trial, { name, pid, container, reset }: Attachment): Promise<void> {
   const { plan, system } = trial.expansion;
   trial.report({ what: `the target consents: its mark says ${name}`, works: true });
   trial.report({ what: `${trial.nodes.join(', ')} ${trial.nodes.length === 1 ? 'answers' : 'answer'}`, works: true });
-  if (pid !== undefined) trial.report({ what: 'each address leads to the process that `pid` names', works: true });
+  const marked = container === undefined ? 'the process that `pid` names' : 'its container';
+  if (pid !== undefined) trial.report({ what: `each address leads to ${marked}`, works: true });
   const failed = await trial.call((done) => startNodes(trial.cluster, plan.system, () => trial.options(), done));
   const what = 'the data of the run is prepared';
   if (failed !== undefined) trial.stop(what, describeFailure(failed));

@@ -2,6 +2,7 @@ import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
+import type { AttachedCluster } from '../../cluster/attached/index.ts';
 import {
   canSetClocks,
   chooseDiskMethod,
@@ -30,7 +31,7 @@ import {
 } from '../../core/index.ts';
 import { Secrets, type ShapeOf } from '../../secrets/index.ts';
 import { mapServices, mistakeIn } from '../../system/resolve.ts';
-import { type AttachedTarget, attach } from '../attached-run.ts';
+import { attach } from '../attached-run.ts';
 import { ClientProgram } from '../client-program/client-program.ts';
 import { RunSystem } from '../phases/run-system.ts';
 import type { Expansion } from '../plan/expand.ts';
@@ -66,7 +67,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const { plan } = expansion;
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
-  const state: { cluster?: RealCluster; target?: AttachedTarget; mistake?: FaultlineError | undefined } = {};
+  const state: { cluster?: RealCluster; target?: AttachedCluster; mistake?: FaultlineError | undefined } = {};
   const secrets = new Secrets({}, declarationsOf(plan, expansion.system));
   let works = true;
   let lastAdvice = '';
@@ -157,8 +158,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     );
     if (unclosed !== undefined && system.attachment !== undefined)
       report({ what: 'all faults are undone', works: false, advice: unclosed.message });
-    const leftover = state.target?.leftover();
-    if (leftover !== undefined) report({ what: 'the module has left a change in the cluster', works: true, advice: leftover });
+    for (const advice of state.target?.leftovers() ?? []) report({ what: 'a change may be left in the cluster', works: true, advice });
     try {
       if (logFolder !== undefined) keepLogs(join(runFolder, 'logs'), logFolder);
     } catch (error) {

@@ -186,7 +186,7 @@ spawn() {
 
 # ---- Jobs ----
 
-# What a shell of a job does at the signal of `kill_leaves`.
+# What a shell of a job does at the signal of `kill_leaves`, or when it reports a killed child to a reader that is gone.
 end_after_children='wait; exit 1'
 
 # Arguments: the id of the request, the kind of job (act, kill, follow or start-KEY), a function below, and its arguments.
@@ -195,7 +195,7 @@ end_after_children='wait; exit 1'
 run_job() {
   id=$1
   job=$dir/job-$token-$1
-  trap "$end_after_children" CONT
+  trap "$end_after_children" CONT PIPE
   identify $$
   echo "$process" > "$job.runs-$2" || { unwritable "$id"; return; }
   shift 2
@@ -349,7 +349,7 @@ run_start() {
 
 follow_logs() {
   {
-    sh -c "trap '$end_after_children' CONT; . \"\$0\"" "$job.logs" 2>&1
+    sh -c "trap '$end_after_children' CONT PIPE; . \"\$0\"" "$job.logs" 2>&1
     echo $? > "$job.code"
   } | relay
   read -r code < "$job.code"

@@ -72,19 +72,13 @@ export function wrongLabel({ label, name }: HostSettings, found: string): Faultl
   return badInput('wrong-target', `${label} is not marked as ${JSON.stringify(name)}: ${got}. Nothing was changed. ${remedy}`);
 }
 
-/** `outlook`: sentences about the faults on the host. */
+/** `outlook`: sentences about what followed. */
 export function hostLost(settings: HostSettings, { ending, stderr }: Loss, outlook?: string): FaultlineError {
   const sentences = [describeEnding(settings, ending), ...(outlook === undefined ? [] : [outlook])];
   return new FaultlineError(hostLostCode, `lost ${settings.label}: ${sentences.join('. ')}${quoteStderr(settings, stderr)}`);
 }
 
 export const hostLostCode = 'host-lost';
-
-/** Nobody can tell from here whether the watchdog of a lost host lives. `repairs`: the commands that undo its faults. */
-export function describeRepairs(repairs: readonly string[]): string {
-  if (repairs.length === 0) return 'No fault was active there';
-  return `If Faultline's watchdog there is gone too, its faults stay until the next run. To undo them now, run there: ${repairs.join('; ')}`;
-}
 
 export function hostClosed({ label }: HostSettings): FaultlineError {
   return new FaultlineError('host-closed', `the connection to ${label} is closed`);

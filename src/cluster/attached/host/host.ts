@@ -39,7 +39,6 @@ export class AgentHost implements Host {
     this.wasRepaired = wasRepaired;
   }
 
-  /** The commands with which a person undoes the faults that may be active. */
   get repairs(): string[] {
     return [...this.#repairs.values()];
   }
@@ -145,8 +144,8 @@ export class AgentHost implements Host {
     });
   }
 
-  close(): Promise<void> {
-    return this.jobs.close();
+  async close(): Promise<void> {
+    if (await this.jobs.close()) this.#repairs.clear();
   }
 
   /** Resolves to how the command has ended. */

@@ -28,7 +28,7 @@ interface Job {
 export class Jobs {
   readonly #connection: Connection;
   readonly #settings: HostSettings;
-  #closing: Promise<void> | undefined;
+  #closing: Promise<boolean> | undefined;
 
   constructor(connection: Connection, settings: HostSettings) {
     this.#connection = connection;
@@ -55,19 +55,21 @@ export class Jobs {
     throw timedOut(this.#settings, job.action, job.limitMs ?? CALL_MS);
   }
 
-  close(): Promise<void> {
+  /** Resolves to whether the host has confirmed the undo, which a lost one cannot. */
+  close(): Promise<boolean> {
     this.#closing ??= this.#close();
     return this.#closing;
   }
 
-  async #close(): Promise<void> {
+  async #close(): Promise<boolean> {
     const action = 'undo the faults';
     this.#connection.onLoss(undefined);
-    if (this.#connection.isOver) return;
+    if (this.#connection.isOver) return false;
     try {
       const answer = await this.#connection.request((id) => `close_host ${id}`, UNDO_MS);
       if (answer.result === 'timeout') throw timedOut(this.#settings, action, UNDO_MS);
       if (answer.result !== 'ok') throw refused(this.#settings, action, answer);
+      return true;
     } finally {
       await this.#connection.end();
     }

@@ -1,7 +1,7 @@
 /** Opens a host for the length of one connection. */
 import { Connection } from './connection.ts';
 import { ContainerHost } from './container-host.ts';
-import { describeRepairs, hostLost, type Loss } from './errors.ts';
+import { hostLost, type Loss } from './errors.ts';
 import { AgentHost } from './host.ts';
 import { Jobs } from './jobs.ts';
 import { startAgent } from './opening.ts';
@@ -9,11 +9,11 @@ import type { Host, HostSettings } from './types.ts';
 
 /** Checks the mark, takes the lock, and finishes what an earlier run has left. If it rejects, `lost` is never called. */
 export function openHost(settings: HostSettings): Promise<Host> {
-  return connectAgent(settings, (loss, host) => settings.lost(hostLost(settings, loss, describeRepairs(host.repairs))));
+  return connectAgent(settings, (loss) => settings.lost(hostLost(settings, loss)));
 }
 
 /** Like `openHost`, but with `lost` in place of that of the settings. */
-export async function connectAgent(settings: HostSettings, lost: (loss: Loss, host: AgentHost) => void): Promise<AgentHost> {
+export async function connectAgent(settings: HostSettings, lost: (loss: Loss) => void): Promise<AgentHost> {
   const connection = new Connection(settings);
   try {
     if (connection.pid !== undefined) settings.started?.(connection.pid);
@@ -23,7 +23,7 @@ export async function connectAgent(settings: HostSettings, lost: (loss: Loss, ho
     const jobs = new Jobs(connection, settings);
     const host = container === undefined ? new AgentHost(jobs, settings, opening) : new ContainerHost(jobs, settings, opening, container);
     await host.inspect();
-    connection.onLoss((loss) => lost(loss, host));
+    connection.onLoss(lost);
     return host;
   } catch (error) {
     await connection.end();

@@ -7,7 +7,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Address, errorCode, FaultlineError } from '../../../core/index.ts';
-import { describeRepairs, hostLost, hostLostCode, type Loss } from './errors.ts';
+import { hostLost, hostLostCode, type Loss } from './errors.ts';
 import type { AgentHost } from './host.ts';
 import { connectAgent } from './open-host.ts';
 import type { Cut, Host, HostSettings, NodeCommands, NodeLacks, Socket } from './types.ts';
@@ -22,7 +22,7 @@ const notReturned = [
 
 export async function openRestartingHost(settings: HostSettings): Promise<Host> {
   let restarting: RestartingHost | undefined;
-  const connect = (): Promise<AgentHost> => connectAgent(settings, (loss, host) => restarting?.disconnected(loss, host));
+  const connect = (): Promise<AgentHost> => connectAgent(settings, (loss) => restarting?.disconnected(loss));
   restarting = new RestartingHost(settings, await connect(), connect);
   return restarting;
 }
@@ -55,6 +55,10 @@ class RestartingHost implements Host {
 
   get published(): readonly Address[] {
     return this.#host.published;
+  }
+
+  get repairs(): readonly string[] {
+    return this.#host.repairs;
   }
 
   onRestart(listener: () => void): void {
@@ -123,17 +127,18 @@ class RestartingHost implements Host {
     await this.#host.close();
   }
 
-  disconnected(loss: Loss, host: AgentHost): void {
+  disconnected(loss: Loss): void {
     const { type } = loss.ending;
-    if (type === 'silent' || type === 'expired') this.#lose(loss, describeRepairs(host.repairs));
-    else this.#reopening = this.#reopen(loss, host);
+    if (type === 'silent' || type === 'expired') this.#lose(loss);
+    else this.#reopening = this.#reopen(loss);
   }
 
-  async #reopen(loss: Loss, before: AgentHost): Promise<void> {
+  async #reopen(loss: Loss): Promise<void> {
+    const before = this.#host;
     const host = await this.#awaitHost();
     if (host instanceof Error) {
       const why = errorCode(host) === 'host-unreachable' ? notReturned : `It could not be opened again (${host.message})`;
-      return this.#lose(loss, `${why}. ${describeRepairs(before.repairs)}`);
+      return this.#lose(loss, why);
     }
     this.#host = host;
     if (host.init === before.init) return this.#lose(loss, 'Its faults are undone');
@@ -155,7 +160,7 @@ class RestartingHost implements Host {
     }
   }
 
-  #lose(loss: Loss, outlook: string): void {
+  #lose(loss: Loss, outlook?: string): void {
     if (this.#failure !== undefined) return;
     this.#failure = hostLost(this.#settings, loss, outlook);
     this.#settings.lost(this.#failure);

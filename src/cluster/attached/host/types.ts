@@ -96,6 +96,8 @@ export interface Host {
   readonly published: readonly Address[];
   /** Whether faults of an earlier run were undone when the host was opened. */
   readonly wasRepaired: boolean;
+  /** The commands with which a person undoes the faults that may be active. After `close`, only a host that has failed has some. */
+  readonly repairs: readonly string[];
   /** The listener is called when the host has started again. Its rules may be gone then, and its addresses new. */
   onRestart(listener: () => void): void;
   /** The sockets in the network of the node, or without one in that of the host. Empty if the node is down. */
