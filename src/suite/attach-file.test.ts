@@ -11,6 +11,7 @@ const { path: folder, remove } = makeFolder();
 afterAll(remove);
 
 const least = "name: staging\nnodes: { n1: 'db1.test:2379', n2: '[fd00::2]:2379' }\nidentity: echo staging\n";
+const ofCompose = "name: a\nnodes: { n1: 'h:1', n2: 'h:2' }\nengine: docker\n";
 const withNodes = (nodes: object): string => JSON.stringify({ name: 'a', identity: 'true', nodes });
 
 function errorOf(text: string): FaultlineError {
@@ -61,6 +62,12 @@ describe('an attach file', () => {
     ['one address twice', "name: a\nidentity: x\nnodes:\n  n1: 'h:1'\n  n2: 'h:1'\n", 5, 'got that of n1'],
     ['a role as a node', "name: a\nidentity: x\nnodes:\n  leader: 'h:1'\n", 4, 'faults use "leader" as a target'],
     ['`pid` without hosts', `${least}pid: pgrep db\n`, 4, 'expected `exec` too'],
+    ['an engine without containers', ofCompose, 3, 'expected `container` too'],
+    ['containers without an engine', `${least}container: db-{node}\n`, 4, 'expected `engine` too'],
+    ['one container for two nodes', `${ofCompose}container: db\n`, 4, 'expected {node} in it'],
+    ['a placeholder that YAML reads as a map', `${ofCompose}container: {node}\n`, 4, "'{node}' in quotes"],
+    ['a container that is a command', `${ofCompose}container: $(id)-{node}\n`, 4, 'expected the name of a container'],
+    ['`pid` in a container', `${ofCompose}container: db-{node}\npid: pgrep db\n`, 5, 'the engine controls the process'],
     ['a kill for good', `${least}exec: ssh {host}\npid: x\nkill: y\n`, 6, 'expected `start` too'],
     ['a command that YAML reads as a value', `${least}reset: true\n`, 4, 'expected a command for sh, as a text'],
     ['one of our faults', `${least}faults:\n  kill: { begin: x }\n`, 5, "one of Faultline's own faults"],

@@ -115,14 +115,18 @@ describe.for(['ssh', 'podman'] as const)('etcd over %s', (transport) => {
     await expectWhole();
   });
 
-  it('refuses partitions on a host without a working nft, before the first write', async () => {
+  it('refuses partitions on a host without a working nft before the first write, and a default run leaves them out', async () => {
     const keysBefore = await countOwnKeys(lab);
     writeAttachFile(cwd, lab);
     await lab.on('n2', 'mount --bind /bin/false /usr/sbin/nft');
-    const { code, stdout } = await attachInLab(lab, cwd, 'run', '--system', 'etcd').ended;
+    const asked = await attachInLab(lab, cwd, 'run', '--system', 'etcd', '--nemesis', 'partition-leader').ended;
+    const keysAfterRefusal = await countOwnKeys(lab);
+    const usual = await attachInLab(lab, cwd, 'run', '--system', 'etcd', '--time-limit', '10s').ended;
     await lab.on('n2', 'umount /usr/sbin/nft');
-    expect([code, stdout]).toEqual([254, expect.stringMatching(/the host of n2.*--nemesis kill,pause/s)]);
-    expect(await countOwnKeys(lab)).toBe(keysBefore);
+    expect([asked.code, asked.stdout + asked.stderr]).toEqual([254, expect.stringMatching(/`nft`.* does not work on the host of n2/)]);
+    expect(keysAfterRefusal).toBe(keysBefore);
+    expect([usual.code, usual.stdout]).toEqual([0, expect.stringMatching(/not tested +partitions.*the host of n2/)]);
+    expect(lastVerdict().faults.map(({ kind }: { kind: string }) => kind)).not.toContain('partition');
     await expectWhole();
   });
 

@@ -1,5 +1,5 @@
 /** A private Podman behind Docker's API. It needs root, reaches no other network, and ends with all its containers when this process does. */
-import { chownSync, existsSync } from 'node:fs';
+import { chownSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,6 +8,8 @@ import { deadline, until } from '../../../src/test-wait.ts';
 
 export interface Podman {
   readonly socket: string;
+  /** Runs its further arguments on the host of the engine, in `folder`. There `podman` and `docker-compose` need no options. */
+  readonly enter: readonly string[];
   /** Runs `docker-compose` in this folder, and returns its output. */
   compose(cwd: string, ...args: string[]): Promise<string>;
   /** Without systemd, Podman runs a health check only when asked. Does nothing if the container does not run. */
@@ -31,8 +33,14 @@ export async function startPodman(folder: string, tags: readonly string[]): Prom
   // The program under test runs as nobody.
   chownSync(socket, 65_534, 65_534);
   const env = { DOCKER_HOST: `unix://${socket}`, DOCKER_CONFIG: join(folder, 'docker'), DOCKER_BUILDKIT: '0' };
+  // Podman refuses a DOCKER_CONFIG without this file.
+  mkdirSync(env.DOCKER_CONFIG, { recursive: true });
+  writeFileSync(join(env.DOCKER_CONFIG, 'config.json'), '{}');
+  const variables = Object.entries({ ...env, CONTAINERS_CONF: '/run/podman.conf' }).map((pair) => pair.join('='));
+  const namespacesOfEngine = [`--target=${engine.pid}`, '--net', '--mount', '--cgroup', `--pid=/proc/${engine.pid}/ns/pid_for_children`];
   return {
     socket,
+    enter: ['nsenter', ...namespacesOfEngine, 'env', `--chdir=${folder}`, ...variables],
     compose: async (cwd, ...args) => (await execa('docker-compose', args, { cwd, env, stdin: 'ignore', timeout: deadline.timeout })).stdout,
     checkHealth: async (container) => void (await ask(`/v4.0.0/libpod/containers/${container}/healthcheck`)),
     async stop() {
