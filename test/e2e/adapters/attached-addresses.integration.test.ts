@@ -86,9 +86,10 @@ function callsOf(system: ResolvedSystem, target: Target): Call[] {
   const { ready, status } = system.services[0].probes;
   const { prepare, cleanUp } = system.services[0].nodes;
   const { nodes } = target;
+  // Each has a state of its own, because a module may keep a connection there, and then dials no more.
   const calls: Call[] = [
-    { name: 'ready', nodes: [ASKED], mustDial: true, act: (signal) => target.probe(ready ?? status, signal) },
-    { name: 'status', nodes: [ASKED], mustDial: true, act: (signal) => target.probe(status, signal) },
+    { name: 'ready', nodes: [ASKED], mustDial: true, act: (signal) => target.probe(ready ?? status, signal, {}) },
+    { name: 'status', nodes: [ASKED], mustDial: true, act: (signal) => target.probe(status, signal, {}) },
   ];
   if (prepare !== undefined)
     calls.push({ name: 'prepare', nodes, mustDial: true, act: (signal) => prepare(target.cluster(system, signal)) });
@@ -170,9 +171,9 @@ class Target {
     return { dialled: [...new Set(dialled)], failure: failure ?? '' };
   }
 
-  probe(probe: Probe, signal?: AbortSignal): Promise<unknown> {
+  probe(probe: Probe, signal?: AbortSignal, runState = this.#state): Promise<unknown> {
     const place = { node: ASKED, host: this.#address(ASKED).host, ports: this.#ports(ASKED) };
-    const node = { ...place, runId: 'test', credentials: {}, runState: this.#state, keyPrefix, programs: {} };
+    const node = { ...place, runId: 'test', credentials: {}, runState, keyPrefix, programs: {} };
     return new Promise((resolve, reject) => {
       const cancel = probeNode(probe, node, this.#clock, (result) => {
         if ('answer' in result) resolve(result.answer);
