@@ -156,6 +156,20 @@ describe('a line of a planned stop', () => {
     expect([stops.judge(first), stops.judge(second)]).toEqual(['logged', verdict]);
   });
 
+  it.for([
+    [100, 'logged'],
+    [2 * LOG_LAG_MS, 'crash'],
+  ] as const)('may be of the next process, if it arrives before the verdict and that runs for %i ms', ([ms, verdict]) => {
+    const { stops, log, runFor, judge } = node();
+    log('asked to stop');
+    const first = stops.ended(false);
+    log('asked to stop');
+    stops.found();
+    expect(stops.judge(first)).toBe('logged');
+    runFor(ms);
+    expect(judge(false)).toBe(verdict);
+  });
+
   it('does not count for the process after one that a fault has stopped gracefully', () => {
     const { stops, log, runFor, judge } = node();
     log('asked to stop');

@@ -52,7 +52,14 @@ export type EndVerdict = 'logged' | 'declared' | 'declarable' | 'crash';
 export interface ProcessEnd {
   readonly firstSeenMs: Ms;
   readonly lastSeenMs: Ms;
+  readonly noticedAtMs: Ms;
   readonly isDuringFaults: boolean;
+}
+
+interface StopLine {
+  readonly atMs: Ms;
+  /** It may be a second line of a process that has ended. */
+  readonly isLeftOver: boolean;
 }
 
 export interface PlannedStopsOptions {
@@ -68,7 +75,7 @@ export class PlannedStops {
   /** Oldest first. */
   readonly #ends: ProcessEnd[] = [];
   #recentLines: { readonly text: string; readonly atMs: Ms }[] = [];
-  #stopLinesAtMs: Ms[] = [];
+  #stopLines: StopLine[] = [];
   #firstSeenMs: Ms = 0;
   #lastSeenMs: Ms = 0;
   #foreignUntilMs: Ms = 0;
@@ -86,11 +93,11 @@ export class PlannedStops {
     this.#recentLines.push({ text, atMs });
     if (this.#recentLines.length >= 2 * RECENT_LINES_MAX) this.#recentLines = this.#recentLines.slice(-RECENT_LINES_MAX);
     if (stopPattern === undefined || atMs < this.#foreignUntilMs || text.search(stopPattern) < 0) return false;
-    this.#stopLinesAtMs = [...this.#stopLinesAtMs, atMs].slice(-STOP_LINES_MAX);
+    this.#stopLines = [...this.#stopLines, { atMs, isLeftOver: false }].slice(-STOP_LINES_MAX);
     return true;
   }
 
-  /** The node has a new process. Earlier lines are not its own. */
+  /** The node has a new process. */
   found(): void {
     this.#firstSeenMs = this.#options.clock.now();
     this.#lastSeenMs = this.#firstSeenMs;
@@ -109,7 +116,7 @@ export class PlannedStops {
 
   /** The process has ended by itself. Each end must be passed to `judge`, in their order. */
   ended(isDuringFaults: boolean): ProcessEnd {
-    const end = { firstSeenMs: this.#firstSeenMs, lastSeenMs: this.#lastSeenMs, isDuringFaults };
+    const end = { firstSeenMs: this.#firstSeenMs, lastSeenMs: this.#lastSeenMs, noticedAtMs: this.#options.clock.now(), isDuringFaults };
     this.#ends.push(end);
     return end;
   }
@@ -140,11 +147,18 @@ export class PlannedStops {
     return lines.some(isFatal) || UNCAUGHT_EXIT_CODES.some((exitCode) => uncaughtErrorIn({ ...output, exitCode }) !== undefined);
   }
 
-  /** An end uses up all lines so far, so that none excuses a later process. If the next process has ended too, it keeps the further ones. */
-  #takeStopLines({ firstSeenMs }: ProcessEnd): boolean {
-    const own = this.#stopLinesAtMs.filter((atMs) => atMs >= firstSeenMs);
-    this.#stopLinesAtMs = this.#ends.length === 0 ? [] : own.slice(1);
-    return own.length > 0;
+  /**
+   * A manager may stop the next process before a poll has seen it, or while this end waits for its verdict. So a line of doubtful origin
+   * counts too, unless the process was still seen well after it. If the log lags, all lines so far may be those of this process.
+   */
+  #takeStopLines({ firstSeenMs, lastSeenMs, noticedAtMs }: ProcessEnd): boolean {
+    const [own, ...further] = this.#stopLines.filter(
+      ({ atMs, isLeftOver }) => (!isLeftOver && atMs >= firstSeenMs) || lastSeenMs <= atMs + LOG_LAG_MS,
+    );
+    const hasNextEnded = this.#ends.length > 0;
+    const ofNext = hasNextEnded || (own !== undefined && own.atMs <= noticedAtMs) ? further.filter(({ atMs }) => atMs > noticedAtMs) : [];
+    this.#stopLines = ofNext.map(({ atMs }) => ({ atMs, isLeftOver: !hasNextEnded }));
+    return own !== undefined;
   }
 }
 
