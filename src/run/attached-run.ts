@@ -101,7 +101,7 @@ export function attachedGoals(plan: Plan, system: ResolvedSystem, { file, pid, s
   const lacked = [
     ...hostFaults.flatMap((kind) => {
       const why = lacks[kind];
-      return why === undefined ? [] : { test: `${kind}s`, lack: why, advice: capitalize(why) };
+      return why === undefined ? [] : { test: `${kind}s`, place: 'the cluster', lack: why, advice: capitalize(why) };
     }),
     { test: 'faults of disks and clocks', lack: 'an attached cluster has none', advice: locally },
     ...(pid === undefined

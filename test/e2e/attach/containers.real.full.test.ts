@@ -213,7 +213,7 @@ describe.skipIf(!hasEngineLab())('etcd under Compose', { timeout: 900_000 }, () 
       await lab.deployEtcd(() => tools);
       writeEngineFile(cwd, { ...byExec, logs: 'tail -n 0 -f /etc/faultline-target | cat' });
       const { code, stdout } = await lab.attach('run', '--system', 'etcd', '--time-limit', '10s').ended;
-      expect([code, stdout]).toEqual([0, expect.stringMatching(/not tested +pauses.*process 1/)]);
+      expect([code, stdout]).toEqual([0, expect.stringMatching(/not tested .*pauses.* of the cluster.*process 1/)]);
       expect(new Set(proofs())).toEqual(new Set(['partition in-force']));
 
       const asked = await lab.attach('run', '--system', 'etcd', '--nemesis', 'kill').ended;

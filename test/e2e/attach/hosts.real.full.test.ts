@@ -125,7 +125,7 @@ describe.for(['ssh', 'podman'] as const)('etcd over %s', (transport) => {
     await lab.on('n2', 'umount /usr/sbin/nft');
     expect([asked.code, asked.stdout + asked.stderr]).toEqual([254, expect.stringMatching(/`nft`.* does not work on the host of n2/)]);
     expect(keysAfterRefusal).toBe(keysBefore);
-    expect([usual.code, usual.stdout]).toEqual([0, expect.stringMatching(/not tested +partitions.*the host of n2/)]);
+    expect([usual.code, usual.stdout]).toEqual([0, expect.stringMatching(/not tested .*partitions of the cluster.*the host of n2/)]);
     expect(lastVerdict().faults.map(({ kind }: { kind: string }) => kind)).not.toContain('partition');
     await expectWhole();
   });

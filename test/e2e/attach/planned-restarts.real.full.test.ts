@@ -48,8 +48,14 @@ describe.skipIf(!hasLab('ssh'))('a node that its manager restarts', () => {
     await expect.poll(() => readResult('history.jsonl').includes(text), { timeout: 60_000, interval: 50 }).toBe(true);
   }
 
-  const duringPartition = (keys: object, ...args: string[]) =>
-    startRun(keys, { nemesis: { schedule: [partition] } }, 'fault-begin', ...args);
+  /** The run looks at each process when its first fault begins, and an end that this look finds came before the fault. */
+  async function duringPartition(keys: object, ...args: string[]) {
+    const run = await startRun(keys, { nemesis: { schedule: [partition] } }, 'fault-begin', ...args);
+    await until('the partition', async () => (await damageOn(lab, 'n1')) === 'partition');
+    await until('the look at n2', async () => !(await lab.on('n2', 'ls /run/faultline')).includes('.pid'));
+    return run;
+  }
+
   const log = (node: string, line: string) => lab.on(node, `echo '${line}' >> /run/node.log`);
   const hold = (node: string) => lab.on(node, lab.commands.kill);
 
@@ -126,7 +132,7 @@ describe.skipIf(!hasLab('ssh'))('a node that its manager restarts', () => {
 
   describe('without the declaration', () => {
     it('has crashed during a fault, and each report names the declaration', async () => {
-      const { ended } = await duringPartition({}, '--reporter', 'terminal', '--reporter', 'markdown=summary.md');
+      const { ended } = await duringPartition({}, '--reporter', 'text', '--reporter', 'markdown=summary.md');
       await replace('n2');
       const { code, stdout } = await ended;
       expect([code, stdout]).toEqual([1, expect.stringContaining(HINT)]);
