@@ -50,6 +50,8 @@ export interface Cluster {
   readonly commandFaults?: CommandFaults;
   /** Only if other machines carry out rules of `links`: calls back once they have confirmed all changes so far. */
   awaitLinks?(done: () => void): void;
+  /** Only with `awaitLinks`: set if the nodes are seen to use a way for these links that no rule cuts. */
+  whyUncut?(links: readonly Link[]): string | undefined;
   /** Only if a manager may restart nodes because of faults: must be called before each fault begins, and when it has ended. */
   noteFault?(fault: string, isActive: boolean): void;
   /** Only if exits are noticed late: calls back once the observers know of each node that has ended by itself so far. */

@@ -428,7 +428,8 @@ function neverBegan({ id, reason }: Step): string {
 /**
  * A cut of the majority phase is active once its rules are, even if no message met it: a node that has given up on a silent peer, or a
  * short phase, does not mean that nothing was tested. The phase is checked by what the majority does, and the effect lists what was cut.
+ * That does not hold if there is a reason why it had no effect.
  */
 function checkMajorityProof(proof: Proof): Proof {
-  return proof.state === 'idle' ? { ...proof, state: 'in-force' } : proof;
+  return proof.state === 'idle' && proof.reason === undefined ? { ...proof, state: 'in-force' } : proof;
 }

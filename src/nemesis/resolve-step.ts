@@ -28,9 +28,9 @@ import {
 } from './active-fault.ts';
 import { type ClusterFaultContext, createClusterFault, isControl } from './cluster-fault.ts';
 import { createCommandFault } from './command-fault.ts';
+import { withProofOfHosts } from './host-partition.ts';
 import type { LoadGate } from './load-gate.ts';
 import { createMemberFault } from './member-fault.ts';
-import { mergedWithOutages } from './merged-partition.ts';
 import { createRepeatedFault, isRepeatable, type RepeatedFaultContext } from './repeated-fault.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext, targetOfPartition } from './targets.ts';
@@ -38,7 +38,7 @@ import { readReference, resolveEnd, resolveReference, resolveTarget, type Target
 export interface ResolveContext extends TargetContext, RepeatedFaultContext, ClusterFaultContext {
   readonly cluster: ServiceFaultContext['cluster'] &
     ClusterFaultContext['cluster'] &
-    Pick<Cluster, 'processes' | 'clock' | 'commandFaults' | 'awaitLinks'>;
+    Pick<Cluster, 'processes' | 'clock' | 'commandFaults' | 'awaitLinks' | 'whyUncut'>;
   leader(service?: string): NodeId | undefined;
   readonly clocks: ClockSkews;
   readonly disks: Disks;
@@ -174,7 +174,7 @@ function linkFault(step: FaultStep, order: number, links: readonly Link[], conte
   const rule = linkRuleOf(step);
   const ruled = rule === undefined ? [] : rulesFor(rule, links, context);
   const fault = createLinkFault(step.id, order, context.links, ruled, context.cluster.awaitLinks);
-  if (context.cluster.awaitLinks !== undefined) return mergedWithOutages(fault, links, context);
+  if (context.cluster.awaitLinks !== undefined) return withProofOfHosts(fault, links, context);
   if (step.kind !== 'reset' || step.holdMs === undefined) return fault;
   const { holdMs } = step;
   const hold = createLinkFault(`${step.id} hold`, order, context.links, rulesFor({ kind: 'hold' }, links, context));

@@ -3,6 +3,7 @@
  * ready and stop, nothing here uses a promise or any time except the cluster's.
  */
 
+export { surveyTarget } from '../cluster/attached/index.ts';
 export { diskLacks } from '../cluster/local/index.ts';
 export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from '../secrets/index.ts';
 export { buildId, packedFile } from './build-id.ts';

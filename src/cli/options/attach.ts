@@ -1,7 +1,7 @@
 /** `--attach`: reads its file, and refuses the options that need nodes of our own. */
 import { resolve } from 'node:path';
-import { surveyTarget } from '../../cluster/attached/index.ts';
 import { type Attachment, attachedWorld, badInput, kebabCase, type WorldName } from '../../core/index.ts';
+import { surveyTarget } from '../../run/index.ts';
 import { readAttachFile } from '../../suite/index.ts';
 import type { RunFlags } from './options.ts';
 

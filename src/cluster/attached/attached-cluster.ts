@@ -93,6 +93,7 @@ export async function openAttachedCluster(options: AttachedOptions): Promise<Att
     remarks: () => attachmentRemarks(parts),
     loss: () => parts.loss,
     leftovers: () => parts.describeLeftFaults(),
+    whyUncut: (links) => parts.cuts?.whyUncut(links),
     doubtOfPartitions: () => parts.cuts?.doubt,
     hasWholeLogs: () => attachment.logs !== undefined && [...nodes.values()].every(({ log }) => log.endedBy === undefined),
     drive: (main, done) => drive.run((finish) => (parts.loss === undefined ? main(finish) : finish(parts.loss)), done),
@@ -195,8 +196,12 @@ function attachmentRemarks({ options: { attachment }, nodes, keyPrefix, repaired
   const all = [...nodes.values()];
   const returned = all.filter(({ earlyReturnCount }) => earlyReturnCount > 0).map(({ name }) => name);
   const ofSupervisor = `something else started ${returned.join(', ')} again after a kill, which ended those faults early. For long outages, let \`kill\` stop the supervisor too`;
-  const ofManager = describePlannedStops(new Map(all.map(({ name, stopCounts }) => [name, stopCounts])), attachment);
+  const restarted = all.filter(({ awaitsManager }) => !awaitsManager);
+  const ofManager = describePlannedStops(new Map(restarted.map(({ name, stopCounts }) => [name, stopCounts])), attachment);
   return [
+    ...all.flatMap(({ name, awaitsManager }) =>
+      awaitsManager ? `${name} has ended, and no manager has started it again. It is still down` : [],
+    ),
     ...(ofManager === undefined ? [] : [ofManager]),
     `attached to ${attachment.name}; the run's keys and tables begin with ${keyPrefix}, and stay there`,
     ...(repaired.length === 0 ? [] : [`an earlier run had left faults on ${repaired.join(', ')}, which were undone first`]),

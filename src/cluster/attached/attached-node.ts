@@ -98,6 +98,11 @@ export class AttachedNode {
     if (host !== undefined && commands !== undefined) this.remote = { host, commands };
   }
 
+  /** Whether it has no process since a planned stop. */
+  get awaitsManager(): boolean {
+    return this.state === 'up' && this.#process === undefined && this.stopCounts.logged + this.stopCounts.declared > 0;
+  }
+
   /** Waits until the node answers, and finds its process. */
   async find(): Promise<void> {
     const { attachment, readyTimeoutMs } = this.#context;
@@ -357,7 +362,8 @@ export class AttachedNode {
     outages.end(this.name);
     const conclude = (): void => {
       // Without a late report of a crash, the later lines are those of the next process.
-      const words = awaitsLines && this.#stops.showsCrash(end) ? this.#explainEnd() : wordsAtEnd;
+      const all = awaitsLines && this.#stops.showsCrash(end) ? this.#explainEnd() : wordsAtEnd;
+      const words = { ...all, explanation: this.#stops.explainCrash(end) ?? all.explanation };
       const verdict = this.#stops.judge(end);
       const hint = `If its manager stops it on purpose during faults, write \`plannedRestarts: true\` in the attach file ${attachment.file}.`;
       if (this.state === 'down' || this.boot !== boot) return;

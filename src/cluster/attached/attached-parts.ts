@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Attachment,
   addTo,
+  badInput,
   commandForNode,
   FaultlineError,
   type HostLacks,
@@ -42,7 +43,7 @@ import {
 import { AttachedNode, asRefusal } from './attached-node.ts';
 import { type CutNode, HostCuts } from './cuts.ts';
 import { FaultCommands } from './fault-commands.ts';
-import type { Host } from './host/index.ts';
+import { type Host, hostLostCode } from './host/index.ts';
 import { NodeLog } from './node-log.ts';
 import { FaultWindow } from './planned-stops.ts';
 import { requireSameNode } from './same-node.ts';
@@ -238,7 +239,8 @@ export class AttachedParts {
       if (!hasAddress()) continue;
       const advice = `Give each container a fixed address or a fixed published port, and write that into ${file}`;
       host.onRestart(() => {
-        if (!hasAddress()) this.lose(refusal(`${file}: the address of ${node} has changed at the start of its container. ${advice}.`));
+        if (!hasAddress())
+          this.lose(badInput(hostLostCode, `the address of ${node} has changed at the start of its container. ${advice}.`));
       });
     }
   }

@@ -105,10 +105,17 @@ export class HostCuts {
     return `${seen} stopped no traffic of the nodes themselves${reason}. Let the nodes dial the addresses of each other's hosts`;
   }
 
+  whyUncut(links: readonly Link[]): string | undefined {
+    return this.#traffic.isUntraced || this.#hasBypass(links) ? this.#traffic.unknownDial : undefined;
+  }
+
+  #hasBypass(links: readonly Link[]): boolean {
+    return links.some(({ from, to }) => this.#traffic.isBypassed(from) || this.#traffic.isBypassed(to));
+  }
+
   #packetsOf(fault: string): number {
     const counter = this.#counters.get(fault);
-    if (counter === undefined) return 0;
-    if (counter.links.some(({ from, to }) => this.#traffic.isBypassed(from) || this.#traffic.isBypassed(to))) return 0;
+    if (counter === undefined || this.#hasBypass(counter.links)) return 0;
     return [...this.#counts.values()].reduce((sum, counts) => sum + (counts[counter.name] ?? 0), 0);
   }
 

@@ -73,6 +73,11 @@ export class MemberTraffic {
     return this.#unknownDial !== undefined && this.#reachedByOthers.has(node) && !this.#reached.has(node);
   }
 
+  /** Whether the nodes dial something, but nothing that is known to lead to a node. */
+  get isUntraced(): boolean {
+    return this.#unknownDial !== undefined && this.#reached.size === 0;
+  }
+
   /** Like `n1 dials 10.0.0.1:2380, which is no address of a node`. */
   get unknownDial(): string | undefined {
     return this.#unknownDial;

@@ -92,6 +92,13 @@ describe('a crash in the log', () => {
     expect(judge(true)).toBe('crash');
   });
 
+  it('is quoted, although the next process has written many lines', () => {
+    const { stops, log } = runningNode({ attachment: plain });
+    log('error: slow request', 'SIGSEGV: segmentation violation', 'goroutine 0 [idle]:', 'runtime.futex()', '\tsys.s:559 +0x21');
+    log(...Array(200).fill('the next process starts'));
+    expect(stops.explainCrash(stops.ended(true))?.why).toBe('SIGSEGV: segmentation violation');
+  });
+
   it('gets no advice to declare it', () => {
     const { log, judge } = runningNode({ attachment: plain });
     log('panic: nil map');

@@ -3,7 +3,7 @@
  * status. So an end is no crash if the process has logged a planned stop, or if the attach file has `plannedRestarts` and the end came
  * during the faults. A crash in the log outweighs both. The declaration cannot tell a silent crash during a fault from a planned stop.
  */
-import { type Attachment, type Clock, ErrorScanner, type Ms, withoutColors } from '../../core/index.ts';
+import { type Attachment, type Clock, ErrorScanner, explainCrash, type LogExplanation, type Ms, withoutColors } from '../../core/index.ts';
 import { uncaughtErrorIn } from '../local/index.ts';
 
 /** A manager may act on a fault this long after its end. Patroni's lock lasts 30 s by default. */
@@ -13,6 +13,9 @@ export const LOG_LAG_MS: Ms = 2000;
 /** Of the lines around the end of a process, the last ones are kept. */
 const RECENT_LINES_MAX = 20_000;
 const STOP_LINES_MAX = 100;
+/** The report of a crash is looked for in steps, before this many lines of the next process. */
+const NEXT_LINES_MAX = 1000;
+const REPORT_STEP_LINES = 30;
 /** The exit codes with which runtimes end after an uncaught error. The real one is not known. */
 const UNCAUGHT_EXIT_CODES = [1, 2, 101];
 
@@ -138,13 +141,27 @@ export class PlannedStops {
   }
 
   /** Whether the lines around the end have a fatal error, or a runtime's report of an uncaught one. */
-  showsCrash({ lastSeenMs }: ProcessEnd): boolean {
+  showsCrash(end: ProcessEnd): boolean {
     const { logPatterns = [] } = this.#options;
-    const lines = this.#recentLines.filter(({ atMs }) => atMs >= lastSeenMs - LOG_LAG_MS).map(({ text }) => text);
+    const lines = this.#linesAround(end);
     const scanner = new ErrorScanner();
     const isFatal = (line: string): boolean => scanner.next(line)?.isFatal === true || logPatterns.some((each) => line.search(each) >= 0);
     const output = { lines, recentCount: lines.length, readSource: () => undefined };
     return lines.some(isFatal) || UNCAUGHT_EXIT_CODES.some((exitCode) => uncaughtErrorIn({ ...output, exitCode }) !== undefined);
+  }
+
+  /** The report of such a crash. It is found only near the end of a log, and the lines of the next process may follow it. */
+  explainCrash(end: ProcessEnd): LogExplanation | undefined {
+    const lines = this.showsCrash(end) ? this.#linesAround(end) : [];
+    for (let count = lines.length; count > Math.max(0, lines.length - NEXT_LINES_MAX); count -= REPORT_STEP_LINES) {
+      const explanation = explainCrash(lines.slice(0, count), { logPatterns: this.#options.logPatterns });
+      if (explanation.why !== undefined) return explanation;
+    }
+    return undefined;
+  }
+
+  #linesAround({ lastSeenMs }: ProcessEnd): string[] {
+    return this.#recentLines.filter(({ atMs }) => atMs >= lastSeenMs - LOG_LAG_MS).map(({ text }) => text);
   }
 
   /**

@@ -78,11 +78,16 @@ function effectGoals({ limits: { maxIdleFaults = 0.5 } }: Plan, counted: readonl
   const unproven = [
     ...new Set(counted.filter(({ effect }) => isJsonObject(effect) && effect['isUnproven'] === true).map(({ kind }) => kind)),
   ];
+  const whyUncut = counted.find(({ kind, state, reason }) => kind === 'partition' && state === 'idle' && reason !== undefined)?.reason;
   const text = {
     what: 'enough faults have an effect',
     test: 'effects of faults',
     lack: `${idleCount} of ${counted.length} faults had no effect`,
     advice: 'Aim at links and disks that are in use, or raise limits.maxIdleFaults',
+    ...(whyUncut !== undefined && {
+      lack: `${idleCount} of ${counted.length} faults had no effect: ${whyUncut}`,
+      advice: "Let the nodes dial the addresses of each other's hosts",
+    }),
     ...(unproven.length > 0 && {
       lack: `${idleCount} of ${counted.length} faults showed no effect; ${unproven.join(', ')} ran, effect not checked`,
       advice: 'Give each fault of the attach file a `proof`',

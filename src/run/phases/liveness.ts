@@ -274,7 +274,9 @@ function convergenceFindings(evidence: LivenessEvidence, plan: Plan, system: Res
   const { waitedMs, bodies } = convergence;
   if (describeException(bodies) !== undefined && silentNodes(bodies).length === 0) return [];
   const within = bound('convergence', waitedMs, plan.phases.convergenceMs, plan);
-  const what = `With every fault ended and every node running, the nodes did not converge ${within}`;
+  // The manager of an attached node may not have started it again.
+  const running = system.attachment === undefined ? ' and every node running' : '';
+  const what = `With every fault ended${running}, the nodes did not converge ${within}`;
   const difference = describeDifference(system, plan, bodies);
   return [
     {

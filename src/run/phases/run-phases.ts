@@ -573,6 +573,9 @@ class Phases implements RunPhases {
     };
     checkMajorityAvailability(check, (result) => {
       if (this.#over) return;
+      const uncut = this.#nemesis.reports().find(({ ofCore, state }) => ofCore === true && state === 'idle');
+      if (uncut !== undefined && result.state !== 'stuck')
+        this.#evidence.majority ??= { state: 'unavailable', why: `the majority was not alone: ${uncut.reason}` };
       this.#evidence.majority ??= result;
       if (result.state === 'stuck') this.#unsent.majorityFailed(majorityNodes(plan.system.nodes, core));
       const counted = this.#evidence.majority;

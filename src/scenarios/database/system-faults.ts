@@ -18,7 +18,8 @@ export const systemFaults: FullScenario<SystemFaultView> = {
   *run({ name: kind, target }, { view, underLoad }) {
     yield* underLoad({ kind, target }, view.describeKind(kind).isInstant ? INSTANT_MS : view.usualDurationMs);
   },
-  goal({ name }, view) {
+  goal(fault, view) {
+    const { name } = fault;
     // `each-service` has the goals of the chosen faults.
     if (!view.isAlone && view.chosenFaults.some(({ kind }) => kind === name)) return undefined;
     const [proof] = view.effectiveFaults(name);
@@ -26,7 +27,7 @@ export const systemFaults: FullScenario<SystemFaultView> = {
       what: `the system has its fault ${name}`,
       test: `the fault ${name}`,
       lack: `no ${name} had an effect`,
-      advice: `Add ${name} to the faults`,
+      advice: unlessAllowed(fault, view) ?? `Add ${name} to the faults`,
       isShared: true,
       evidence: proof && labelWithLoad(proof),
     };

@@ -208,6 +208,31 @@ describe.skipIf(!hasEngineLab())('etcd under Compose', { timeout: 900_000 }, () 
     });
   });
 
+  describe('whose members dial a proxy', () => {
+    const portOf = (node: string): string => `700${node.slice(1)}`;
+    const addressOf = (node: string): string => `10.213.8.10${node.slice(1)}`;
+
+    beforeAll(async () => {
+      const relay = `for (const n of [1, 2, 3]) net.createServer((from) => {
+        const to = net.connect(2380, "10.213.8.10" + n);
+        stream.pipeline(from, to, from, () => {});
+      }).listen(7000 + n)`;
+      await lab.output(`setsid '${process.execPath}' -e '${relay}' > /dev/null 2>&1 &`);
+      const withAddress = (node: string) => ({ networks: { default: { ipv4_address: addressOf(node) } } });
+      await lab.deployEtcd(withAddress, (node) => `${GATEWAY}:${portOf(node)}`);
+    });
+
+    it.for([
+      ['--nemesis', 'partition'],
+      ['--scenario', 'majority-serves'],
+    ])('decides nothing with %s %s, and names the address', async (args) => {
+      writeEngineFile(cwd);
+      const { code, stdout } = await lab.attach('run', '--system', 'etcd', '--time-limit', '5s', ...args).ended;
+      expect([code, stdout]).toEqual([2, expect.stringMatching(/n\d dials 10.213.8.1:700\d, which is no address of a node/)]);
+      expect(proofs()).not.toContain('partition in-force');
+    });
+  });
+
   describe('through `exec`', () => {
     it('leaves pauses and kills of process 1 out, and gives it no child', async () => {
       await lab.deployEtcd(() => tools);

@@ -96,7 +96,8 @@ describe.skipIf(!hasLab('ssh'))('a node that its manager restarts', () => {
       await hold('n2');
       const { code, stdout } = await ended;
       expect([code, stdout]).toEqual([1, expect.stringMatching(/✗ liveness/)]);
-      expect(stdout).not.toContain('A node crashed');
+      expect(stdout).not.toMatch(/A node crashed|a manager restarted|every node running/);
+      expect(stdout).toContain('n2 has ended, and no manager has started it again');
     });
 
     it.for(['kill', 'pause'])('gets a %s that has met it without a process', async (kind) => {

@@ -11,6 +11,9 @@ const QUOTED_CHARACTERS_MAX = 300;
 /** Shorter arguments of `exec` are words like `-i` and `n1`, whose masking would garble a message. */
 const MASKED_LENGTH_MIN = 6;
 
+const containerAdvice =
+  'Correct `container` or `engine`: Compose names a container PROJECT-SERVICE-1, and its engine is `docker` or `podman`, without `compose`';
+
 /** Why a connection is over. */
 export type Ending =
   | { readonly type: 'exit'; readonly code: number | null; readonly signal: string | null }
@@ -40,7 +43,7 @@ export function unreachable(settings: HostSettings, ending: Ending, stderr: stri
   const hasNoInput = ending.type === 'exit' && ending.code === 0;
   const remedy = hasNoInput
     ? '`exec` must pass its standard input on: add `-i` to `podman exec`, `docker exec` or `kubectl exec`, and give `ssh` no `-n`'
-    : 'Check that `exec`, followed by `sh`, opens a shell there without asking for a password or a confirmation';
+    : 'Check that `exec`, followed by `sh`, opens a shell there without asking for a password or a confirmation. For an image without a shell, write `engine` and `container`';
   const seen = `${describeEnding(settings, ending)}. ${remedy}${quoteStderr(settings, stderr)}`;
   return badInput('host-unreachable', `cannot reach ${settings.label}: ${seen}`);
 }
@@ -166,7 +169,7 @@ export function refused({ label, runId }: HostSettings, action: string, refusal:
     case 'own-ancestor':
       return input('bad-pid', `the process ${detail} is an ancestor of Faultline's own shell. Let \`pid\` print the node's process`);
     case 'no-container':
-      return input('no-container', `the engine does not know it. Correct \`container\` or \`engine\`${quoteLines(lines)}`);
+      return input('no-container', `the engine does not know it. ${containerAdvice}${quoteLines(lines)}`);
     case 'engine-failed':
       return failure('engine-failed', `the engine failed${quoteLines(lines)}`);
     case 'not-stopped':

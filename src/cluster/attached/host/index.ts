@@ -3,6 +3,8 @@
  * the host (agent.sh) does the work, and undoes it by itself when the harness dies, freezes or is cut off. A host must consent by a mark,
  * and admits one run at a time.
  */
+
+export { hostLostCode } from './errors.ts';
 export { openHost } from './open-host.ts';
 export { openRestartingHost } from './restarting-host.ts';
 export { isLoopback } from './rules.ts';

@@ -1,6 +1,6 @@
 /**
- * A stopped container has no network that could count a packet. So a partition of an attached cluster is merged with the outages of its
- * nodes if it began when each of its links had an end that was down, and those came back too late to use the links.
+ * Judges a partition of an attached cluster that has stopped no packet. The nodes may talk past its rules. And a stopped container has no
+ * network that could count a packet, so it is merged if each of its links had an end that was down, and came back too late to use it.
  */
 import type { Cluster } from '../cluster/index.ts';
 import type { Clock, Link, Ms, NodeId } from '../core/index.ts';
@@ -10,13 +10,13 @@ const LOOK_MS: Ms = 100;
 /** If both ends of a link run for this long, the partition must have stopped a packet. */
 const FIRST_PACKET_MS: Ms = 1000;
 
-interface MergeContext {
+interface HostContext {
   readonly nodes: readonly NodeId[];
-  readonly cluster: Pick<Cluster, 'state'>;
+  readonly cluster: Pick<Cluster, 'state' | 'whyUncut'>;
   readonly clock: Pick<Clock, 'timer'>;
 }
 
-export function mergedWithOutages(fault: ActiveFault, links: readonly Link[], { nodes, cluster, clock }: MergeContext): ActiveFault {
+export function withProofOfHosts(fault: ActiveFault, links: readonly Link[], { nodes, cluster, clock }: HostContext): ActiveFault {
   const isAway = (end: string): boolean => nodes.includes(end) && ['down', 'starting'].includes(cluster.state(end));
   const hasLiveLink = (): boolean => links.some(({ from, to }) => !isAway(from) && !isAway(to));
   let isMerged = false;
@@ -43,7 +43,10 @@ export function mergedWithOutages(fault: ActiveFault, links: readonly Link[], { 
     },
     proof() {
       const proof = fault.proof();
-      return isMerged && proof.state === 'idle' ? { ...proof, state: 'merged' } : proof;
+      if (proof.state !== 'idle') return proof;
+      const reason = cluster.whyUncut?.(links);
+      if (reason !== undefined) return { ...proof, reason };
+      return isMerged ? { ...proof, state: 'merged' } : proof;
     },
   };
 }

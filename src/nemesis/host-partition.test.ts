@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { mergedWithOutages } from './merged-partition.ts';
+import { withProofOfHosts } from './host-partition.ts';
 
 /** The state of a partition of n1, whose steps of 100 ms have these nodes down. */
 function stateAfter(downInSteps: readonly string[], seen: 'idle' | 'in-force' = 'idle') {
@@ -12,7 +12,7 @@ function stateAfter(downInSteps: readonly string[], seen: 'idle' | 'in-force' = 
   };
   const plain = { begin: (done: () => void) => done(), end: (done: () => void) => done(), proof: () => ({ state: seen, effect: {} }) };
   const links = ['n2', 'n3'].map((from) => ({ from, to: 'n1' }));
-  const fault = mergedWithOutages(plain, links, context);
+  const fault = withProofOfHosts(plain, links, context);
   fault.begin(() => {});
   for (down of downInSteps.slice(1)) timers.shift()?.();
   fault.end(() => {});
