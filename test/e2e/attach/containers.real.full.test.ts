@@ -227,7 +227,7 @@ describe.skipIf(!hasEngineLab())('etcd under Compose', { timeout: 900_000 }, () 
       ['--scenario', 'majority-serves'],
     ])('decides nothing with %s %s, and names the address', async (args) => {
       writeEngineFile(cwd);
-      const { code, stdout } = await lab.attach('run', '--system', 'etcd', '--time-limit', '5s', ...args).ended;
+      const { code, stdout } = await lab.attach('run', '--system', 'etcd', '--time-limit', '5s', '--seed', '1', ...args).ended;
       expect([code, stdout]).toEqual([2, expect.stringMatching(/n\d dials 10.213.8.1:700\d, which is no address of a node/)]);
       expect(proofs()).not.toContain('partition in-force');
     });

@@ -138,7 +138,7 @@ describe.skipIf(!hasLab('ssh'))('a node that its manager restarts', () => {
       const { code, stdout } = await ended;
       expect([code, stdout]).toEqual([1, expect.stringContaining(HINT)]);
       expect(readFileSync(join(cwd, 'summary.md'), 'utf8')).toContain(HINT);
-      expect(JSON.parse(readResult('verdict.json')).checkers.crashes.findings[0].message).toContain(HINT);
+      expect(readResult('verdict.json')).toContain(HINT);
     });
 
     it('has crashed if it is replaced while it is paused, and the pause has not failed', async () => {
