@@ -183,6 +183,8 @@ export class AttachedNode {
       this.#isKilled = true;
     };
     const kill = async (): Promise<void> => {
+      // A paused node may be resumed for its kill, and answer in between.
+      this.#context.outages.end(this.name);
       await host.kill(commands);
       this.#stops.endedByFault();
       holdDown();

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../support/test-cli.ts';
@@ -143,6 +143,23 @@ describe.skipIf(!hasEngineLab())('etcd under Compose', { timeout: 900_000 }, () 
       const { code, stdout } = await startSuite({ timeLimit: '2s', nemesis: 'none' }).ended;
       expect([code, stdout]).toEqual([0, expect.stringMatching(/an earlier run had left faults on n1/)]);
       await expectWhole();
+    });
+
+    it('lets an engine pause that can, and undoes that before a kill and after SIGKILL of the harness', async () => {
+      copyFileSync(new URL('./test-pausing-engine.sh', import.meta.url), join(cwd, 'engine.sh'));
+      writeEngineFile(cwd, { engine: 'sh engine.sh' });
+      const schedule = [
+        { kind: 'pause', target: 'n2', at: '500ms', for: '4s' },
+        { kind: 'kill', target: 'n2', at: '3s', for: '1s' },
+      ];
+      const { code, stdout } = await startSuite({ nemesis: { schedule } }).ended;
+      expect(code, stdout).toBe(0);
+      expect(proofs()).toEqual(['pause in-force', 'kill in-force']);
+      // One for the trial of each node, and the fault.
+      expect(await lab.output('wc -l < pauses')).toBe('4');
+      await (await during('pause')).kill('KILL');
+      await expectWhole();
+      expect(await lab.output('ls /run')).not.toContain('paused');
     });
 
     it('refuses a second run', async () => {
