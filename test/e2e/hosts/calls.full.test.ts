@@ -99,7 +99,9 @@ describe.for(shells)('a host with $shell', ({ transport, isMissing, shell }) => 
   it('drops IPv6 packets', async () => {
     await hosts.on('busybox ip address replace fd00::1/64 dev eth0');
     await hosts.lab.on('n2', 'busybox ip address replace fd00::2/64 dev eth0');
-    const ping = (): Promise<string> => hosts.lab.on('n2', 'busybox ping -c 1 -W 1 fd00::1 > /dev/null && echo answered || echo dropped');
+    // Until its new address is checked for duplicates, n2 would send from its link-local one.
+    const ping = (): Promise<string> =>
+      hosts.lab.on('n2', 'busybox ping -c 1 -W 1 -I fd00::2 fd00::1 > /dev/null && echo answered || echo dropped');
     await until('an answer', async () => (await ping()) === 'answered');
     const host = await open();
     expect(host.addresses).toContain('fd00::1');
