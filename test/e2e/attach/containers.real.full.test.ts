@@ -270,8 +270,8 @@ describe.skipIf(!hasEngineLab())('etcd under Compose', { timeout: 900_000 }, () 
       await lab.deployEtcd(() => ({ ...tools, init: true, restart: 'always' }));
       writeEngineFile(cwd, byExec);
       const partition = { kind: 'partition', shape: 'isolate', target: 'n1', at: '500ms', for: '5s' };
-      const { code, stdout } = await startSuite({ nemesis: { schedule: [partition, { kind: 'kill', target: 'n1', at: '2s', for: '1s' }] } })
-        .ended;
+      const schedule = [partition, { kind: 'kill', target: 'n1', at: '2s', for: '5m' }];
+      const { code, stdout } = await startSuite({ timeLimit: '12s', nemesis: { schedule } }).ended;
       expect([code, stdout]).toEqual([0, expect.stringContaining('something else started n1 again')]);
       expect(proofs()).toEqual(['partition in-force', 'kill in-force']);
       await expectWhole();
