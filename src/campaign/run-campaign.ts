@@ -6,6 +6,7 @@ import { basename } from 'node:path';
 import { FaultlineError, type Ms, type Outcome, type RunName, type RunSummary, type RunVerdict, worldNamed } from '../core/index.ts';
 import { causeOfFailure, plural } from '../report/index.ts';
 import { catchingUncaught, inNewTask, requireEnvironment, Secrets, whyRepeatAlone } from '../run/index.ts';
+import { removeRuns } from '../store/index.ts';
 import { type CountedCampaign, CountedRuns, type CountOptions, type RunResult } from './campaign-result.ts';
 import { type RunPosition, runPosition } from './planned-runs.ts';
 import { schedule, type Task } from './schedule.ts';
@@ -16,7 +17,7 @@ import type { Pool } from './workers/pool.ts';
 export interface CampaignOptions extends PlanPoolOptions, CountOptions {
   /** Interrupts the campaign. Its reason is a text, for the verdicts of the runs that it ends. */
   readonly signal: AbortSignal;
-  /** Carries out the runs, and is closed at the end. Default: this process, or with `jobs` a worker process for each run. */
+  /** Carries out the runs, and is closed at the end. Default: this process, or with `jobs` worker processes. */
   readonly pool?: Pool<Attempt, RunResult>;
   /** How many runs may be in the pool or wait to be counted. Default: one for each job. */
   readonly runsAheadMax?: number;
@@ -180,11 +181,17 @@ class Campaign {
   }
 
   async #receive(attempt: Attempt, result: RunResult | undefined): Promise<void> {
-    if (result === undefined || this.#isOver) return;
+    if (result === undefined) return;
+    if (this.#isOver) return this.#discard(result);
     if ('startError' in result) {
       this.#unstarted.set(attempt.index, result);
       this.#stopReason ??= `${result.run.plan} seed ${result.run.seed} could not be carried out`;
     } else if (!this.#repeatIfStarved(attempt, result)) await this.#count(attempt.index, result);
+  }
+
+  /** With one job, this run would not have begun. */
+  #discard({ run }: RunResult): void {
+    if (run.dir !== undefined) removeRuns(this.#options.root, [run.dir]);
   }
 
   /** Returns whether the run will be repeated. */

@@ -34,14 +34,14 @@ import type { RunResult } from '../campaign-result.ts';
 import { Gate } from '../gate/index.ts';
 import { type PlannedRuns, type RunPosition, runPosition } from '../planned-runs.ts';
 import { isWrongAnswer, whyPlainDisks } from './plain-disks.ts';
-import { openPool, type Pool } from './pool.ts';
-import { runInProcess, type WorkerEvents } from './process.ts';
+import { openPool, type Pool, type PoolWorker } from './pool.ts';
+import { runInProcess, SimulationProcess, type WorkerEvents } from './process.ts';
 
 export interface PlanPoolOptions {
   readonly runs: PlannedRuns;
   /** What a suite requires of its entries in addition to "no violation". */
   readonly gated?: readonly GatedEntry[];
-  /** Runs on real processes go on at the same time, each in a worker process. Default: one after the other, in this process. */
+  /** Runs go on at the same time, each in a worker process. Default: one after the other, in this process. */
   readonly jobs?: JobLimit | undefined;
   /** The results folder. */
   readonly root: string;
@@ -84,6 +84,8 @@ const ADVICE_ON_PLAIN_DISKS = 'For power cuts, the system must work on FUSE disk
 /** A run that goes on. Only one in a worker process has its folder here, and whether its load has begun. */
 interface ActiveRun extends Attempt {
   readonly signal: AbortSignal;
+  /** That of its worker. Undefined with one job. */
+  readonly simulations: SimulationProcess | undefined;
   dir?: string | undefined;
   isLoaded?: boolean;
 }
@@ -104,14 +106,23 @@ export function openPlanPool(options: PlanPoolOptions, uncaught: ReportUncaught)
   const active = new Set<ActiveRun>();
   const look = (): void => jobs?.observe(active.size, [...active].filter(({ isLoaded }) => isLoaded).length);
   const timer = jobs === undefined ? undefined : setInterval(look, LOOK_MS);
-  const pool = openPool(
-    () => jobs?.now ?? 1,
-    () => ({ run }),
-  );
-  return { ...pool, close: async () => clearInterval(timer) };
+  const pool = openPool(() => jobs?.now ?? 1, openWorker);
+  return { ...pool, close };
 
-  async function run(attempt: Attempt, signal: AbortSignal): Promise<RunResult> {
-    const begun = { ...attempt, signal };
+  function openWorker(): PoolWorker<Attempt, RunResult> {
+    const simulations = jobs === undefined ? undefined : new SimulationProcess();
+    return {
+      run: (attempt, signal) => run({ ...attempt, signal, simulations }),
+      close: async () => await simulations?.close(),
+    };
+  }
+
+  function close(): Promise<void> {
+    clearInterval(timer);
+    return pool.close();
+  }
+
+  async function run(begun: ActiveRun): Promise<RunResult> {
     active.add(begun);
     const result = await carryOut(begun, options, uncaught).then(verdictToRunResult, (error: unknown) =>
       brokenResult(begun, options, error),
@@ -137,18 +148,17 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
 async function simulate(run: ActiveRun, { expansion, position, found }: Try, options: PlanPoolOptions): Promise<RunVerdict> {
   const { runs, root, stopOnViolation, observer } = options;
   const { reproduce, scenarioBase } = runs.at(run.index);
-  const { askGate, expectsViolation } = gateOf(expansion.plan, options);
+  const { plan } = expansion;
+  const { gated, askGate, expectsViolation } = gateOf(plan, options);
+  const common = { root, scenarioBase, endsLoadOnViolation: stopOnViolation && !expectsViolation };
+  const announcesFindings = plan.phases.safetyMs > SHORT_SIMULATION_MS;
   observer.started?.(position, undefined);
-  const simulation = {
-    expansion,
-    root,
-    reproduce,
-    scenarioBase,
-    askGate,
-    warn: printWarning,
-    endsLoadOnViolation: stopOnViolation && !expectsViolation,
-    found: expansion.plan.phases.safetyMs > SHORT_SIMULATION_MS ? found : undefined,
-  };
+  if (run.simulations !== undefined) {
+    observer.running?.(position, () => undefined);
+    const job = { ...common, plan, gated, announcesFindings, reproduce: reproduce(undefined) };
+    return await run.simulations.simulate(expansion, job, found);
+  }
+  const simulation = { ...common, expansion, reproduce, askGate, warn: printWarning, found: announcesFindings ? found : undefined };
   return await inNewTask(expansion.system, () => simulateRun(simulation).verdict);
 }
 

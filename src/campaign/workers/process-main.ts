@@ -1,9 +1,18 @@
-/** The program of a worker process: receives one plan, runs it, sends the verdict, and ends. See `process.ts`. */
+/** The program of a worker process: receives a plan, runs it, and sends the verdict. See `process.ts`. */
 import { Worker } from 'node:worker_threads';
-import { exitCodes, FaultlineError, isJsonObject, type Ms, type RunVerdict, toError } from '../../core/index.ts';
-import { catchingUncaught, type HeldNodes, openSystems, resolvePlan, runLocally, Secrets } from '../../run/index.ts';
+import { exitCodes, FaultlineError, isJsonObject, type Ms, type Plan, type RunVerdict, type Systems, toError } from '../../core/index.ts';
+import {
+  catchingUncaught,
+  type HeldNodes,
+  inNewTask,
+  openSystems,
+  resolvePlan,
+  runLocally,
+  Secrets,
+  simulateRun,
+} from '../../run/index.ts';
 import { Gate } from '../gate/index.ts';
-import type { FromWorker, ToWorker, WorkerJob } from './process.ts';
+import type { FromWorker, SimulationJob, ToWorker, WorkerJob } from './process.ts';
 
 const PROGRESS_MS: Ms = 200;
 
@@ -24,6 +33,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => i
 process.on('uncaughtException', fail);
 process.on('message', (message: ToWorker) => {
   if (message.kind === 'run') carryOut(message.job).then((verdict) => send({ kind: 'ended', verdict }, leave), fail);
+  else if (message.kind === 'simulate') simulate(message.job).then((verdict) => send({ kind: 'ended', verdict }), fail);
   else if (message.kind === 'reproduce') receiveCommand(message.command);
   else if (message.kind === 'release') releaseNodes();
   else if (message.kind === 'interrupt') interrupt(message.why);
@@ -31,10 +41,7 @@ process.on('message', (message: ToWorker) => {
 
 async function carryOut({ gated, holdsNodes, ...job }: WorkerJob): Promise<RunVerdict> {
   secrets = new Secrets(job.environment ?? {});
-  const { name, from } = job.plan.system;
-  const modules = from === undefined ? [] : [from];
-  const { systems, failures } = await openSystems(modules, [name]);
-  for (const failure of failures.values()) throw failure;
+  const systems = await openSystemOf(job.plan);
   // After a request for an image, the channel no longer keeps the process alive.
   process.channel?.ref();
   const gate = new Gate(gated);
@@ -62,7 +69,31 @@ async function carryOut({ gated, holdsNodes, ...job }: WorkerJob): Promise<RunVe
         if (whyInterrupted !== undefined) interruptRun(whyInterrupted);
       },
     });
-  return await catchingUncaught(modules, (error) => send({ kind: 'uncaught', ...describe(error) }), run);
+  return await catchingUncaught(modulesOf(job.plan), (error) => send({ kind: 'uncaught', ...describe(error) }), run);
+}
+
+async function simulate({ plan, gated, reproduce, announcesFindings, ...job }: SimulationJob): Promise<RunVerdict> {
+  const expansion = resolvePlan(plan, await openSystemOf(plan));
+  const run = (): RunVerdict =>
+    simulateRun({
+      ...job,
+      expansion,
+      reproduce: () => reproduce,
+      askGate: (summary) => new Gate(gated).judgeAlone(summary),
+      warn: (message) => send({ kind: 'warned', message }),
+      found: announcesFindings ? (checker, finding) => send({ kind: 'found', checker, finding }) : undefined,
+    }).verdict;
+  return await inNewTask(expansion.system, run);
+}
+
+async function openSystemOf(plan: Plan): Promise<Systems> {
+  const { systems, failures } = await openSystems(modulesOf(plan), [plan.system.name]);
+  for (const failure of failures.values()) throw failure;
+  return systems;
+}
+
+function modulesOf({ system: { from } }: Plan): string[] {
+  return from === undefined ? [] : [from];
 }
 
 function keepRunning(nodes: HeldNodes): Promise<void> {

@@ -100,7 +100,6 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const chosen = chosenWorld(flags);
   const wanted = chosen ?? 'local';
   requireProcessesToKeep(flags, [wanted]);
-  requireRealJobs(flags, wanted);
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
   await enterWorld(wanted);
   const [suite, another] = paths;
@@ -109,7 +108,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const subject = arePlans ? subjectOfPlans(paths) : await subjectWithPlans(suite, flags, chosen);
   if (subject.entries.length === 0) requireUnchangedPlans(flags, entryFlags);
   const world = chooseCampaignWorld(subject, chosen);
-  requireRealJobs(flags, world);
+  if (!subject.entries.some((entry) => onlyScenarioOf(entry) !== undefined)) requireRealJobs(flags, world);
   await enterWorld(world);
   const stored = await storedEntries(subject, flags);
   const ofSuite = flags.updateBaseline === true ? subject.entries : markOldBaselines(subject.entries, subject.systems, flags, world);
@@ -193,7 +192,7 @@ function requireProcessesToKeep({ keepRunning }: RunFlags, worlds: readonly Worl
     throw badInput('nothing-to-keep', '--keep-running: a simulated cluster has no processes that could keep running');
 }
 
-/** `--scenario` takes the same options in every world, although simulated runs take turns. */
+/** Of simulated runs, only those of single scenarios take `--jobs`, because `sim` is faster for seeds. */
 function requireRealJobs({ jobs = 1, scenario }: RunFlags, world: WorldName): void {
   if (jobs !== 1 && scenario === undefined && !worldNamed(world).realProcesses)
     throw badInput(

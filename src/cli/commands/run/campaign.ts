@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type CampaignObserver, listRuns, runCampaign, updateBaselines } from '../../../campaign/index.ts';
+import { type CampaignObserver, type CampaignOptions, listRuns, runCampaign, updateBaselines } from '../../../campaign/index.ts';
 import { type CampaignSummary, defined, type RunSummary, worldNamed } from '../../../core/index.ts';
 import { worstRun } from '../../../report/index.ts';
-import { buildId, type JobLimit, jobLimitOf, type NodeEnvironment } from '../../../run/index.ts';
+import { buildId, busyJobsOf, jobLimitOf, type NodeEnvironment } from '../../../run/index.ts';
 import { pointLatest } from '../../../store/index.ts';
 import { recordFinishedRuns, recordViolation } from '../../ending.ts';
 import type { RunFlags } from '../../options/options.ts';
@@ -27,6 +27,11 @@ export async function run(paths: readonly string[], flags: RunFlags): Promise<nu
 type CampaignFlags = Pick<RunFlags, 'results' | 'keepRunning' | 'stopOnViolation' | 'bail' | 'open' | 'verbose' | 'jobs'> &
   Partial<Pick<RunFlags, 'bug'>>;
 
+type Parallelism = Pick<CampaignOptions, 'jobs' | 'countsInOrder' | 'runsAheadMax'>;
+
+/** Simulated runs count in their planned order, as with one job. While a slow one holds up the counting, each worker can run this many. */
+const SIMULATIONS_AHEAD_MAX = 4;
+
 /** Runs a campaign, reports it, and returns the exit code. `ended` is called after each run, when its folder is complete. */
 export async function runPlanned(
   planned: PlannedCampaign,
@@ -37,7 +42,8 @@ export async function runPlanned(
 ): Promise<number> {
   const { more, budgetMs } = planned;
   const hasSeveralRuns = planned.runs.length > 1 || budgetMs !== undefined;
-  const jobs = hasSeveralRuns ? jobsFor(planned, flags) : undefined;
+  const parallelism = hasSeveralRuns ? parallelismOf(planned, flags) : {};
+  const { jobs } = parallelism;
   // A single run of a suite without a gate needs no summary, unless its details are folded.
   const hasOverallResult = hasSeveralRuns || planned.gated.some(({ expect, limits }) => expect !== undefined || limits !== undefined);
   const plans = planned.runs.map(({ expansion }) => expansion.plan);
@@ -61,7 +67,7 @@ export async function runPlanned(
     const result = await runCampaign({
       runs: listRuns(planned.runs, more),
       budgetMs,
-      jobs,
+      ...parallelism,
       root: flags.results,
       stopOnViolation: flags.stopOnViolation === true,
       ...(flags.bail === undefined ? {} : { bail: flags.bail === true ? 1 : flags.bail }),
@@ -93,12 +99,15 @@ export async function runPlanned(
   });
 }
 
-function jobsFor({ newBaselines, world }: PlannedCampaign, flags: CampaignFlags): JobLimit | undefined {
-  if (!worldNamed(world).realProcesses) return undefined;
+function parallelismOf({ newBaselines, runs }: PlannedCampaign, flags: CampaignFlags): Parallelism {
+  if (runs.every(({ expansion }) => !worldNamed(expansion.plan.world).realProcesses)) {
+    const count = busyJobsOf(flags.jobs ?? 1);
+    return count === 1 ? {} : { jobs: jobLimitOf(count), countsInOrder: true, runsAheadMax: SIMULATIONS_AHEAD_MAX * count };
+  }
   const jobs = jobLimitOf(flags.jobs);
-  if (jobs === undefined || newBaselines.length === 0) return jobs;
+  if (jobs === undefined || newBaselines.length === 0) return { jobs };
   process.stderr.write('faultline: --jobs is ignored, because these runs measure a baseline, and would slow each other\n');
-  return undefined;
+  return {};
 }
 
 /** With jobs or a budget, the run that began last is arbitrary, and `shrink results/latest` needs a violation. */

@@ -21,7 +21,7 @@ export function runCommand(): Command {
     ),
     attachOption(),
     environmentOption(),
-    jobsOption('number of runs on real processes at one time, by default 1').conflicts('keepRunning'),
+    jobsOption('number of runs on real processes, or of simulated scenarios, at one time, by default 1').conflicts('keepRunning'),
     budgetOption().conflicts(['lastFailed', 'repeat', 'keepRunning']),
     new Option('--keep-running', 'keep the nodes running after the run, until Ctrl-C'),
     new Option('--stop-on-violation', 'end a run at its first violation, and begin no further run'),
