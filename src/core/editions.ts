@@ -28,6 +28,8 @@ const firstEditions = {
   'restart-late-nodes': 2,
   /** Nodes that have not converged get one more write, so that their finding can say whether they only lacked that. */
   'write-after-divergence': 2,
+  /** Under `--scenario all`, a scenario that is known to be skipped starts no cluster. */
+  'skips-without-cluster': 2,
 } as const;
 
 interface WithEdition {

@@ -16,12 +16,13 @@ export {
   unmetByRandomFault,
   unmetNeed,
 } from './fault-needs.ts';
+export { judgeKnownSkip } from './known-skip.ts';
 export { SILENT_GOAL_ID } from './left-out.ts';
 export type { MissingVoter } from './membership.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
 export { chooseFaults } from './profiles/index.ts';
 export { judgeScenarios, type ScenarioVerdict } from './results.ts';
-export { type EarlyEnd, type RunView, type ServiceLink, serviceLabel } from './run-view.ts';
+export { type EarlyEnd, type PlannedView, type RunView, type ServiceLink, serviceLabel } from './run-view.ts';
 export { ScenarioRunner } from './runner.ts';
 export type { ScenarioChecks } from './scenario-call.ts';
 export { spareNodes } from './scenario-view.ts';

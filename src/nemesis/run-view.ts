@@ -55,6 +55,9 @@ export interface RunView {
   majorityOutcome(): 'served' | 'failed' | 'unavailable' | undefined;
 }
 
+/** The part of the view that follows from the plan and the system. */
+export type PlannedView = Pick<RunView, 'plan' | 'system' | 'clusters' | 'isDurable' | 'losesMessages' | 'whyImpossible'>;
+
 export interface EarlyEnd {
   /** A clause: `every node had crashed`. */
   readonly lack: string;

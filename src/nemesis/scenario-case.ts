@@ -300,8 +300,8 @@ export class ScenarioCase {
   #resultOf(attempts: readonly Attempt[], obstacle: Obstacle | undefined, declared?: ScenarioGoal): ScenarioResult {
     const { run } = this.#options;
     const { name, description } = this.scenario;
-    const nowMs = run.activity.loadFromMs + run.elapsedMs();
-    const spans = attempts.map(({ fromMs, toMs = nowMs }) => ({ fromMs: Math.floor(fromMs), toMs: Math.ceil(toMs) }));
+    const nowMs = (): Ms => run.activity.loadFromMs + run.elapsedMs();
+    const spans = attempts.map(({ fromMs, toMs = nowMs() }) => ({ fromMs: Math.floor(fromMs), toMs: Math.ceil(toMs) }));
     const last = attempts.at(-1);
     const hasFailedWait = run.hasFailedWait?.() === true;
     const wasJudged = last?.result !== undefined || hasFailedWait;

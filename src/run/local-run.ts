@@ -69,6 +69,7 @@ import { EndedScenarios } from './record/ended-scenarios.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
 import type { AskGate } from './record/verdict.ts';
+import { skippedPhases } from './skipped-run.ts';
 
 /** A connection to a Unix socket shows only while it is open, so the run looks this often. A look at TCP's table takes much longer. */
 const LOOK_GAP_MS = 100;
@@ -217,6 +218,22 @@ class LocalRun {
   }
 
   async #runToVerdict(): Promise<RunVerdict> {
+    const skipped = skippedPhases(this.#options);
+    return skipped === undefined ? await this.#runCluster() : this.#concludeSkipped(skipped);
+  }
+
+  #concludeSkipped(outcome: RunPhasesResult): RunVerdict {
+    const { reproduce, askGate, remark } = this.#options;
+    return this.#record.conclude({
+      outcome: { ...outcome, remarks: [remark ?? [], outcome.remarks].flat() },
+      results: this.#record.results(outcome),
+      durationMs: Math.round(performance.now() - this.#wallStart),
+      reproduce: reproduce(this.#writer.dir),
+      askGate,
+    });
+  }
+
+  async #runCluster(): Promise<RunVerdict> {
     let cluster: RealCluster | undefined;
     let result: RunPhasesResult;
     let systemVersion: string | undefined;

@@ -48,6 +48,7 @@ import { storedScenarioBase } from './record/next-steps.ts';
 import { RunRecord } from './record/run-record.ts';
 import { buildVerdict } from './record/verdict.ts';
 import { buildReport } from './record/write-report.ts';
+import { hadNoCluster } from './skipped-run.ts';
 
 interface RecheckOptions {
   /** Used instead of the plan's checkers. */
@@ -75,6 +76,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
   const plan = { ...reader.plan, workload: { ...workload, ...defined({ consistency }) } };
   const names = options.checkers ?? plan.checkers;
   const earlier = reader.verdict();
+  if (earlier !== undefined && hadNoCluster(earlier)) return { ...earlier, dir: reader.dir };
   // Only the run itself knew when a resource ran out or a fault failed.
   const isKept = (name: string): boolean =>
     Object.values(doubts).some((doubt) => doubt === earlier?.results[name]?.reason) || (system === undefined && needsModule(name, plan));

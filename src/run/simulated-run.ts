@@ -34,6 +34,7 @@ import { declarationsOf } from './record/declarations.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
 import type { AskGate } from './record/verdict.ts';
+import { skippedPhases } from './skipped-run.ts';
 import { limitInlining } from './v8-flags.ts';
 
 export interface SimulatedRunOptions {
@@ -175,7 +176,7 @@ class Simulation {
     const cluster = !runsPrograms(options.system)
       ? createSimulatedCluster(options)
       : programSimulator().createProgramCluster({ ...options, module, onLog: (node, atMs, text) => this.#log(node, atMs, text) });
-    const outcome = this.#system.withFailure(this.#phasesIn(cluster));
+    const outcome = skippedPhases(this.#options.expansion) ?? this.#system.withFailure(this.#phasesIn(cluster));
     for (const message of [...this.#warnings, ...(cluster.warnings?.() ?? [])])
       this.#options.warn?.(this.#secrets?.mask(message) ?? message);
     const results = this.#record.results(outcome);

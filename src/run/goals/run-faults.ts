@@ -1,25 +1,19 @@
 /** Connects the phases of a run to the runner of its scenarios and the executor, and decides when the load ends. */
 import {
   type Bound,
-  capitalize,
   type Done,
-  defined,
   type FaultReport,
   fromSteps,
   type Goal,
-  hasDefault,
   type Ms,
   type NodeId,
   openGoals,
-  type Plan,
-  type ResolvedSystem,
   requiredScriptOf,
   type ScenarioResult,
   type Script,
   type ServicePlan,
   type Span,
   sleep,
-  type Workload,
   waitFor,
 } from '../../core/index.ts';
 import {
@@ -27,24 +21,20 @@ import {
   type EarlyEnd,
   Executor,
   type ExecutorOptions,
-  type FaultSupport,
   judgeScenarios,
   type MissingVoter,
   type RunView,
   ScenarioRunner,
   type ScenarioVerdict,
-  unmetByRandomFault,
 } from '../../nemesis/index.ts';
 import type { ScenarioLoad } from '../clients/scenario-load.ts';
 import type { MajorityResult } from '../phases/majority-phase.ts';
-import { faultSupport } from '../plan/expand.ts';
-import { cutsPower } from '../plan/power-cuts.ts';
-import { durabilityOf, servicesThatFailOver } from '../plan/scenarios.ts';
 import type { Activity } from './activity.ts';
 import { unseenLinkGoals } from './cluster-goals.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { lastingServicesOf, linksInUse } from './places.ts';
+import { adviceOnPowerCuts, createPlannedView, type PlannedViewOptions } from './planned-view.ts';
 import { scenarioChecks } from './scenario-checks.ts';
 import { sentGoal } from './script-goals.ts';
 import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
@@ -52,15 +42,10 @@ import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
 /** How much longer the load may go on to reach `limits.minOk`. */
 const LOAD_OVERTIME: Bound = { ms: 60_000 };
 
-interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'> {
+interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'>, PlannedViewOptions {
   readonly clients?: ScenarioLoad | undefined;
-  readonly plan: Plan;
-  readonly system: ResolvedSystem;
-  readonly workload: Workload;
   readonly activity: Activity;
   readonly counts: LoadCounts;
-  /** See `LocalRunOptions`. */
-  readonly adviceOnPowerCuts?: string | undefined;
   /** Whether a violation is certain, so that open goals no longer matter. */
   isDecided(): boolean;
   /** How many operations of the load the clients have sent. */
@@ -188,20 +173,13 @@ export class RunFaults {
   }
 
   #createView(): RunView {
-    const { plan, system, workload, activity, counts, clock, nemesis, decisions, isDecided } = this.#options;
-    const { nodes, services, config, args } = plan.system;
-    const support = faultSupport(system, plan.world, config, plan);
+    const { activity, counts, clock, nemesis, decisions, isDecided } = this.#options;
     const nowMs = (): Ms => this.#loadEndedAtMs ?? clock.now();
     return {
-      plan,
-      system,
+      ...createPlannedView(this.#options),
       activity,
       replicas: nemesis.replicas,
       counts,
-      clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
-      isDurable: durabilityOf(system, plan),
-      losesMessages: support.messages,
-      ...defined({ whyImpossible: this.#explainerOfWorld(support) }),
       clients: this.#options.clients,
       isStuck: () => this.isStuck,
       whyCutShort: () => this.#earlyEnd,
@@ -217,13 +195,6 @@ export class RunFaults {
       hasViolation: isDecided,
       majorityOutcome: () => classifyCoreResult(this.#final?.majority),
     };
-  }
-
-  /** Undefined if the scenarios' own advice holds. */
-  #explainerOfWorld(support: FaultSupport): RunView['whyImpossible'] {
-    const advice = this.#adviceOnPowerCuts;
-    if (this.#options.system.attachment !== undefined) return (fault) => whyImpossible(fault, support);
-    return advice === undefined ? undefined : (fault) => (cutsPower(fault) ? advice : undefined);
   }
 
   *#wholeLoad(): Script {
@@ -258,19 +229,6 @@ export class RunFaults {
       leftMs -= owedMs;
     }
   }
-}
-
-/** What a durable system lacks for the power cuts of its edition. Undefined if it can have them. */
-function adviceOnPowerCuts({ plan, system, adviceOnPowerCuts: given }: RunFaultsOptions): string | undefined {
-  if (!hasDefault(plan, 'fuse-disks-in-local') || system.attachment !== undefined || durabilityOf(system, plan) !== true) return undefined;
-  const { durable, tolerates } = faultSupport(system, plan.world, plan.system.config, plan);
-  if (!tolerates('power-cut')) return undefined;
-  return durable === true ? given : `Power cuts are left out, because ${durable}`;
-}
-
-function whyImpossible(fault: string, support: FaultSupport): string | undefined {
-  const possible = support.randomFaults.has(fault) ? (unmetByRandomFault(fault, support)?.why ?? true) : support.can(fault);
-  return possible === true ? undefined : capitalize(possible);
 }
 
 /** Nothing was asked of such a node since, so the run cannot pass. */

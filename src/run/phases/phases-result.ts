@@ -16,6 +16,8 @@ import type { Crash } from '../checks/crash-check.ts';
 import type { ServiceRecord } from '../record/figures.ts';
 
 export interface RunPhasesResult {
+  /** No cluster was started: see `skipped-run.ts`. */
+  readonly isSkipped?: true;
   readonly faults: readonly FaultReport[];
   readonly liveness: CheckerResult;
   /** Without those that follow from the history. */

@@ -236,7 +236,13 @@ export class RunRecord {
   }
 
   /** The results of all checks. Called once, after the phases. */
-  results({ liveness, deaths, faults, broken, goals = [], scenarios, unclearExit }: RunPhasesResult): Record<string, CheckerResult> {
+  results(outcome: RunPhasesResult): Record<string, CheckerResult> {
+    const { liveness, deaths, faults, broken, goals = [], scenarios, unclearExit } = outcome;
+    this.#scenarios = scenarios;
+    if (outcome.isSkipped === true) {
+      this.#goals = goals;
+      return {};
+    }
     const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
     const hasSeveralServices = servicesOf(this.#options.plan.system).length > 1;
     const logged = this.logs.conclude({
@@ -247,7 +253,6 @@ export class RunRecord {
       hasSeveralServices,
     });
     this.#logRemarks = logged.remarks;
-    this.#scenarios = scenarios;
     this.#goals = [...runGoals(this.#executedPlan(), faults, this.counts, isUnavailable(liveness), this.history), ...goals];
     const crashes = checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices ? this.#options.plan : undefined);
     return this.#knownFailures.addTo({

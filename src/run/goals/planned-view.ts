@@ -1,0 +1,48 @@
+/** The part of a run's view that follows from its plan and its system, before any node has started. */
+import { capitalize, defined, hasDefault, type Plan, type ResolvedSystem, type Workload } from '../../core/index.ts';
+import { type FaultSupport, type PlannedView, type RunView, unmetByRandomFault } from '../../nemesis/index.ts';
+import { faultSupport } from '../plan/expand.ts';
+import { cutsPower } from '../plan/power-cuts.ts';
+import { durabilityOf, servicesThatFailOver } from '../plan/scenarios.ts';
+
+export interface PlannedViewOptions {
+  readonly plan: Plan;
+  readonly system: ResolvedSystem;
+  readonly workload: Workload;
+  /** See `LocalRunOptions`. */
+  readonly adviceOnPowerCuts?: string | undefined;
+}
+
+export function createPlannedView(options: PlannedViewOptions): PlannedView {
+  const { plan, system, workload } = options;
+  const { nodes, services, config, args } = plan.system;
+  const support = faultSupport(system, plan.world, config, plan);
+  return {
+    plan,
+    system,
+    clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
+    isDurable: durabilityOf(system, plan),
+    losesMessages: support.messages,
+    ...defined({ whyImpossible: explainerOfWorld(options, support) }),
+  };
+}
+
+/** Undefined if the scenarios' own advice holds. */
+function explainerOfWorld(options: PlannedViewOptions, support: FaultSupport): RunView['whyImpossible'] {
+  if (options.system.attachment !== undefined) return (fault) => whyImpossible(fault, support);
+  const advice = adviceOnPowerCuts(options);
+  return advice === undefined ? undefined : (fault) => (cutsPower(fault) ? advice : undefined);
+}
+
+/** What a durable system lacks for the power cuts of its edition. Undefined if it can have them. */
+export function adviceOnPowerCuts({ plan, system, adviceOnPowerCuts: given }: PlannedViewOptions): string | undefined {
+  if (!hasDefault(plan, 'fuse-disks-in-local') || system.attachment !== undefined || durabilityOf(system, plan) !== true) return undefined;
+  const { durable, tolerates } = faultSupport(system, plan.world, plan.system.config, plan);
+  if (!tolerates('power-cut')) return undefined;
+  return durable === true ? given : `Power cuts are left out, because ${durable}`;
+}
+
+function whyImpossible(fault: string, support: FaultSupport): string | undefined {
+  const possible = support.randomFaults.has(fault) ? (unmetByRandomFault(fault, support)?.why ?? true) : support.can(fault);
+  return possible === true ? undefined : capitalize(possible);
+}
