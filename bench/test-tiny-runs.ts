@@ -69,6 +69,10 @@ export const otherRuns: Readonly<Record<string, TinyRun>> = {
     args: ['--only=stale-read', '--seeds=1', '--jobs=2'],
     prints: /(\| 1 \| this \| (default|init|all) (\| 1 of 1 \| [\d.]+ s ){2}\| 0 \| 0 \| passed \|\n){3}/,
   },
+  search: {
+    args: ['--only=stale-read', '--ranges=1', `--against=${root}`, `--misses-against=${root}`],
+    prints: /\| all \| 1 of 1 \| [\d.]+ \| 1 \| [\d.]+ \|.*: none/s,
+  },
   diagnosis: { args: ['--only=log-not-compared', '--seed=2', '--to-the-end=1'], prints: /\| trace \| 1 \| \d \| 0 \| 1 \| 1 \| 1 \| 1 \|/ },
   // A run would install packages from the registry.
   reported: { args: ['--list'], prints: /\| pg-end \| pg \| 8\.9\.0 \|/ },

@@ -15,15 +15,17 @@ export {
 } from './campaign-record.ts';
 export { type CampaignResult, type CountedCampaign, campaignOf, describeLeftRuns, ungatedOverview } from './campaign-result.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
-export { deepSeedOf } from './explore/deep.ts';
 export {
+  deepSeedOf,
   drawDeepPlan,
   drawLocalPlan,
   drawPlan,
   type ExploreStrategy,
   type Fixed,
   possibleRandomFaults,
+  type SeedShares,
   type SeedStrategies,
+  seedSharesOf,
   strategyOfSeed,
 } from './explore/index.ts';
 export {
@@ -44,6 +46,7 @@ export { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, sh
 export {
   type LeftBehind,
   movePlan,
+  ORDERED_SEED_COUNT,
   type RecordedRun,
   replayRun,
   type SimJob,

@@ -30,6 +30,8 @@ const firstEditions = {
   'write-after-divergence': 2,
   /** Under `--scenario all`, a scenario that is known to be skipped starts no cluster. */
   'skips-without-cluster': 2,
+  /** A simulated search of a cluster has one short scenario in many seeds, in place of a whole default run in a few. */
+  'single-scenario-seeds': 2,
 } as const;
 
 interface WithEdition {

@@ -22,6 +22,8 @@ export interface Goal {
   readonly hasRemedy?: true;
   /** It has no place, but the runs of a campaign can still meet it for each other. */
   readonly isShared?: true;
+  /** The run has not attempted it, because other seeds do. If one of them misses it, that one tells why. */
+  readonly isForOtherSeeds?: true;
   /** It has a place, but each run must meet it by itself. */
   readonly isPerRun?: true;
   /** What is tested, as a short noun: `kills`. With a `place`, it labels the goal in the table of goals. */
@@ -30,7 +32,7 @@ export interface Goal {
   readonly place?: string;
 }
 
-type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy' | 'isShared' | 'isPerRun'> & {
+type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy' | 'isShared' | 'isForOtherSeeds' | 'isPerRun'> & {
   readonly lack: string;
   readonly required?: boolean;
 };

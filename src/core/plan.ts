@@ -99,6 +99,8 @@ export interface AimsPlan extends EarlierAims {
   readonly only?: ScenarioSelection;
   /** What `shrink` has kept of a run: each repeat has these scenarios in this order. The last one is that of `only`. */
   readonly turns?: readonly ScenarioTurn[];
+  /** A search has drawn the scenario of `only` from these, and leaves the others to other seeds. */
+  readonly drawnFrom?: readonly string[];
   /** For how long faults may be added after the time limit. 0 if the user's time limit is short: goals are then not required. */
   readonly overtimeMs: Ms;
   /**
@@ -118,6 +120,11 @@ export function pursuesGoals({ aims }: Pick<Plan, 'aims'>): boolean {
 /** The scenarios of a plan that has no other faults. Undefined for any other plan. */
 export function turnsIn({ aims }: Pick<Plan, 'aims'>): readonly ScenarioTurn[] | undefined {
   return aims?.only === undefined ? undefined : (aims.turns ?? [{ name: aims.only.name }]);
+}
+
+/** The one scenario that the user has asked this run for. Such a run is reported as a test case, unlike a seed of a search. */
+export function askedScenarioOf({ aims }: Pick<Plan, 'aims'>): ScenarioSelection | undefined {
+  return aims?.drawnFrom === undefined ? aims?.only : undefined;
 }
 
 /** The operations that a run must send, however long they take. Undefined if the time limit ends the load. */

@@ -38,8 +38,12 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   if (aims?.only !== undefined) {
     const bestFirst = standings.toSorted((a, b) => rankStanding(b) - rankStanding(a));
     const own = bestFirst.filter(({ result }) => result.scenario === aims.only?.name);
+    const { drawnFrom } = aims;
     return {
-      goals: [...goalsOfOne(aims.only, own), ...situationGoals(own, 'alone')],
+      goals:
+        drawnFrom === undefined
+          ? [...goalsOfOne(aims.only, own), ...situationGoals(own, 'alone')]
+          : [...goalsOfDrawn(drawnFrom, own), ...situationGoals(own, 'among others')],
       results: bestFirst.map(({ result }) => result),
       remarks,
     };
@@ -133,6 +137,24 @@ function goalsOfOne({ name, isRequired }: ScenarioSelection, standings: readonly
   };
   const ofPlaces = standings.length === 1 || result.state !== 'tested' ? [] : standings.flatMap((standing) => standing.goal ?? []);
   return [goal(text, result.state === 'tested' && result.detail), ...ofPlaces.map((each) => ({ ...each, required: false }))];
+}
+
+/** Each seed of a search triggers at most one of the scenarios, so the seeds meet these goals for each other. */
+function goalsOfDrawn(names: readonly string[], standings: readonly CaseStanding[]): Goal[] {
+  return names.map((name) => {
+    const result = standings.find((standing) => standing.result.scenario === name)?.result;
+    const text = {
+      id: `${name}/cluster`,
+      what: `the scenario ${name} is triggered`,
+      test: testOfScenarios([name]),
+      advice: 'Try more seeds, or run --scenario all',
+      required: false,
+      hasRemedy: true,
+      isShared: true,
+    } as const;
+    if (result === undefined) return goal({ ...text, lack: 'the seed has another scenario', isForOtherSeeds: true }, false);
+    return goal({ ...text, lack: describeMiss(result) }, result.state === 'tested' && result.detail);
+  });
 }
 
 /** Says why a module's scenario is listed as not tested, which that line has no room for. */

@@ -67,4 +67,5 @@ export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, extractClientScript, stepsOf, withStoriesOfRun } from './record/write-report.ts';
 export { busyJobsOf, type JobLimit, jobLimitOf, spawnHarness, whyRepeatAlone } from './shared-machine.ts';
 export { type SimulatedRun, type SimulatedRunOptions, simulateRun } from './simulated-run.ts';
+export { skippedPhases } from './skipped-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';

@@ -1,5 +1,5 @@
 /** A run that starts no cluster, because its scenario is known to be skipped. It has a folder and a verdict, but no checker has a result. */
-import { hasDefault, isSkipped, type Plan, type RunVerdict } from '../core/index.ts';
+import { askedScenarioOf, hasDefault, isSkipped, type Plan, type RunVerdict } from '../core/index.ts';
 import { judgeKnownSkip } from '../nemesis/index.ts';
 import { lastingServicesOf } from './goals/places.ts';
 import { createPlannedView, type PlannedViewOptions } from './goals/planned-view.ts';
@@ -28,7 +28,7 @@ function maySkip(plan: Plan): boolean {
   const { aims, faults, core, phases } = plan;
   const hasMajorityPhase = core !== undefined && phases.coreMs > 0;
   const hasOtherFaults = faults.length > 0 || hasMajorityPhase || aims?.turns !== undefined;
-  return hasDefault(plan, 'skips-without-cluster') && aims?.only?.isRequired === false && !hasOtherFaults;
+  return hasDefault(plan, 'skips-without-cluster') && askedScenarioOf(plan)?.isRequired === false && !hasOtherFaults;
 }
 
 /** Whether this is the verdict of such a run. */

@@ -398,6 +398,7 @@ const goal: FieldsOf<Goal> = {
   advice: 'data',
   hasRemedy: 'own',
   isShared: 'own',
+  isForOtherSeeds: 'own',
   isPerRun: 'own',
   test: 'word',
   place: 'word',

@@ -324,6 +324,7 @@ const plan = z.strictObject({
       isChecked: z.exactOptional(z.literal(true)),
       only: z.exactOptional(z.strictObject({ name, isRequired: z.boolean() })),
       turns: z.exactOptional(z.array(z.strictObject({ name, place: z.exactOptional(z.string()) })).min(1)),
+      drawnFrom: z.exactOptional(z.array(name)),
       overtimeMs: ms,
       added: z.array(name),
       agenda: z.exactOptional(agenda),

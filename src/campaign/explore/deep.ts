@@ -1,7 +1,7 @@
 /**
  * What the strategy `deep` varies. Different schedules find different bugs, and a longer run of one
- * adds little. So seeds alternate between the failover scenarios and short swarm runs, on clusters
- * of several sizes and settings.
+ * adds little. So seeds alternate between the scenarios and short swarm runs, on clusters of several
+ * sizes and settings. `seed-shares.ts` says which seeds have the scenarios.
  */
 
 import {
@@ -22,9 +22,11 @@ import { drawFromTable, type FaultSupport, leastNodes, possibleRandomFaults } fr
 import { buildPlan, type Expansion, faultSupport, nodeNames, resolvePlan, resolveSystemAndWorkload } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawSettings, unhurried, variantsFor } from './draw-cluster.ts';
+import { withDrawnScenario } from './draw-scenario.ts';
 import { drawSimulation } from './draw-simulation.ts';
 import { type Fixed, type Kept, keptSettings } from './kept.ts';
 import { randomPlan } from './random-plan.ts';
+import { isSeedOfAllScenarios, isSeedOfScenarios, seedSharesOf } from './seed-shares.ts';
 import { swarmPlan } from './swarm-plan.ts';
 
 /** Many stores cannot run on fewer than three nodes. */
@@ -40,7 +42,8 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const kept = realProcesses || own.isMovable ? unhurried(own, entry, seed, systems) : own;
   const { nemesis } = entry;
   if (nemesis.kind !== 'random') return resolvePlan(swarmPlan(entry, seed, 'swarm', kept, systems, world), systems);
-  const extent = isSeedOfAllScenarios(seed, { isSimulated: !realProcesses }) && { hasAllScenarios: true as const };
+  const shares = seedSharesOf(entry, system, world);
+  const extent = isSeedOfAllScenarios(seed, shares) && { hasAllScenarios: true as const };
   if (fixedNodesOf(system) !== undefined)
     return resolvePlan(swarmPlan({ ...entry, nemesis: { ...nemesis, ...extent } }, seed, 'swarm', kept, systems, world), systems);
 
@@ -53,9 +56,10 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const variants = variantsFor(entry.system.variants, entry.system.nodes, nodes);
   const varied = { ...entry, system: { ...entry.system, nodes, variants, config } };
   const only = kept.faults.only ?? deepFaults(system, support, nodes.length);
-  if (isSeedOfScenarios(seed, support)) {
+  if (isSeedOfScenarios(seed, shares)) {
     const randomFaults = [...new Set([...nemesis.randomFaults, ...drawFurtherFaults(seed, only, support)])];
-    const plan = variedScenarios({ ...varied, nemesis: { ...nemesis, ...extent, randomFaults } }, seed, kept, systems, world);
+    const whole = variedPlan({ ...varied, nemesis: { ...nemesis, ...extent, randomFaults } }, seed, kept, systems, world);
+    const plan = shares === 'single-scenarios' ? withDrawnScenario(whole, system, kept) : withoutOvertime(whole);
     if (plan !== undefined) return resolvePlan(plan, systems);
   }
   // A few drawn faults may well meet nothing, and one such run must not leave a whole search undecided.
@@ -65,8 +69,7 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
 }
 
 /** Undefined if the run would have few of the scenarios. Like a seed of a swarm, such a run leaves its open goals to the others. */
-function variedScenarios(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): Plan | undefined {
-  const plan = variedPlan(entry, seed, kept, systems, world);
+function withoutOvertime(plan: Plan): Plan | undefined {
   const { aims } = plan;
   if (aims?.agenda === undefined) return undefined;
   const hasMany = aims.agenda.groups.includes('failover') || hasAllScenarios(aims.agenda);
@@ -80,25 +83,6 @@ function variedPlan(entry: SuiteEntry, seed: number, kept: Kept, systems: System
   const { nodes, config } = plan.system;
   const simulation = realProcesses ? undefined : drawSimulation(seed, nodes, resolveSystemAndWorkload(entry, systems).system, config);
   return { ...plan, ...defined({ simulation }) };
-}
-
-/** A swarm run is several times shorter in simulation, so it gets more of the seeds there. */
-export function isSeedOfScenarios(seed: number, { isSimulated }: Pick<FaultSupport, 'isSimulated'>): boolean {
-  return isSimulated ? seed % 5 === 0 : seed % 3 !== 0;
-}
-
-/** Half of those seeds have every scenario, and every fault of the system. */
-function isSeedOfAllScenarios(seed: number, { isSimulated }: Pick<FaultSupport, 'isSimulated'>): boolean {
-  return isSimulated ? seed % 10 === 0 : seed % 3 === 1;
-}
-
-/** The seed for this round of a search, from 1. The next seed with all scenarios comes first, and the others follow in their order. */
-export function deepSeedOf(firstSeed: number, round: number, world: WorldName): number {
-  const support = { isSimulated: !worldNamed(world).realProcesses };
-  let distance = 1;
-  while (!isSeedOfAllScenarios(firstSeed + distance, support)) distance += 1;
-  if (round === 1) return firstSeed + distance;
-  return firstSeed + (round <= distance ? round - 1 : round);
 }
 
 function drawDeepNodeCount(seed: number, system: ResolvedSystem): number {

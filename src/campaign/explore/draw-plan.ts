@@ -8,10 +8,11 @@
 import type { Systems, WorldName } from '../../core/index.ts';
 import { builtInSystems, type Expansion, resolvePlan } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import { drawDeepPlan, isSeedOfScenarios } from './deep.ts';
+import { drawDeepPlan } from './deep.ts';
 import { unhurried } from './draw-cluster.ts';
 import { type Fixed, keptSettings } from './kept.ts';
 import { randomPlan } from './random-plan.ts';
+import { isSeedOfScenarios } from './seed-shares.ts';
 import { swarmPlan } from './swarm-plan.ts';
 
 /** The strategies, as named on the command line. */
@@ -22,13 +23,16 @@ export interface SeedStrategies {
   readonly usual: ExploreStrategy;
   /** For the seeds that `deep` gives to the scenarios. Default: `usual`. */
   readonly ofScenarios?: ExploreStrategy;
+  /** Each of those seeds has one scenario. Default: it has a whole run. */
+  readonly hasSingleScenarios?: true;
   /** This seed runs the entry unchanged. */
   readonly plainSeed?: number;
 }
 
-export function strategyOfSeed({ usual, ofScenarios = usual, plainSeed }: SeedStrategies, seed: number): ExploreStrategy {
+export function strategyOfSeed(strategies: SeedStrategies, seed: number): ExploreStrategy {
+  const { usual, ofScenarios = usual, hasSingleScenarios, plainSeed } = strategies;
   if (seed === plainSeed) return 'random';
-  return isSeedOfScenarios(seed, { isSimulated: true }) ? ofScenarios : usual;
+  return isSeedOfScenarios(seed, hasSingleScenarios ? 'single-scenarios' : 'whole-runs') ? ofScenarios : usual;
 }
 
 /** A swarm plan for real processes: it has only faults that are possible there. Throws like `drawPlan`. */

@@ -16,7 +16,7 @@ export class GoalTally {
       if (goal.place === undefined && goal.scenario === undefined && goal.isShared !== true) continue;
       const key = `${entry} ${goal.id ?? goal.what}`;
       const known = this.#goals.get(key)?.goal;
-      if (known !== undefined && (isMet(known) || (!isMet(goal) && !goal.required))) continue;
+      if (known !== undefined && !tellsMore(goal, known)) continue;
       this.#goals.set(key, { entry, goal: isMet(goal) ? { ...goal, evidence: `seed ${seed}: ${goal.evidence}` } : goal });
     }
   }
@@ -51,6 +51,11 @@ export class GoalTally {
       isViolated: this.#violatedEntries.has(entry),
     }));
   }
+}
+
+function tellsMore(goal: Goal, known: Goal): boolean {
+  if (isMet(known) || goal.isForOtherSeeds === true) return false;
+  return isMet(goal) || goal.required || known.isForOtherSeeds === true;
 }
 
 /** Whether the run is inconclusive only for goals that other runs can meet. */

@@ -1,11 +1,13 @@
 /** The options of `runCampaign` that make a campaign of `sim`: each seed has one run for each entry, and threads simulate them. */
-import type { Ms, RunSummary, Systems } from '../../core/index.ts';
+import { defined, type Ms, type RunSummary, type Systems } from '../../core/index.ts';
+import { inNewTask } from '../../run/index.ts';
 import type { RunResult } from '../campaign-result.ts';
 import type { PlannedRun, PlannedRuns } from '../planned-runs.ts';
 import type { CampaignOptions } from '../run-campaign.ts';
 import { rulesOfSim } from '../tally.ts';
 import type { Attempt } from '../workers/plan-worker.ts';
 import { openThreadPool, type SeedPool, type SeedPoolOptions } from '../workers/thread.ts';
+import { cheapFirst } from './cheap-first.ts';
 import { SeedRunner, type SimJob } from './seed-runner.ts';
 
 /** At most this many failing runs keep a folder. For the others, only the command that repeats them is shown. */
@@ -22,10 +24,14 @@ export interface SimPresetOptions extends SeedPoolOptions {
   readonly systems?: Systems;
   /** In ascending order, without duplicates. */
   readonly seeds: readonly number[];
+  /** The first seeds run in the order of their cost. Default: all run in ascending order. */
+  readonly ordersByCost?: boolean;
   /** The seeds after the last one are run too, until this time is over. */
   readonly budgetMs?: Ms | undefined;
-  /** As in `PlannedRun`. */
-  readonly reproduce: (job: SimJob, dir: string | undefined) => string;
+  /** The command that repeats the run. */
+  readonly reproduce: (job: SimJob) => string;
+  /** A run that has a folder is repeated by a replay instead. */
+  readonly replaysKeptRuns?: boolean;
   readonly scenarioBase?: (job: SimJob) => PlannedRun['scenarioBase'];
   /** Default: worker threads. */
   readonly openPool?: (options: SeedPoolOptions) => SeedPool;
@@ -38,12 +44,14 @@ export interface SimPreset extends Omit<CampaignOptions, 'root' | 'signal' | 'ob
 
 /** Throws `FaultlineError` for an entry that cannot run. */
 export function simPreset(options: SimPresetOptions): SimPreset {
-  const { subject, systems, jobs, budgetMs, reproduce, scenarioBase, openPool = openThreadPool } = options;
+  const { subject, systems, jobs, startsWithOne, budgetMs, reproduce, replaysKeptRuns, scenarioBase, openPool = openThreadPool } = options;
   const { entries } = subject;
   const seeds = [...options.seeds];
   const runner = new SeedRunner(subject, systems);
   runner.requireRunnable(seeds[0] ?? 1);
-  const threads = openPool({ jobs, subject });
+  const plansOf = (seed: number) => entries.map((_, entry) => runner.expand({ seed, entry }));
+  const firstSeeds = options.ordersByCost === true ? cheapFirst(seeds, plansOf) : [];
+  const threads = openPool({ jobs, subject, ...defined({ startsWithOne }) });
   const knownCheckers = new Map<string, RunSummary['checkers']>();
   const runs: PlannedRuns = {
     count: () => seeds.length * entries.length,
@@ -54,7 +62,7 @@ export function simPreset(options: SimPresetOptions): SimPreset {
     },
     at(index) {
       const job = jobAt(index);
-      return { expansion: runner.expand(job), reproduce: (dir) => reproduce(job, dir), scenarioBase: scenarioBase?.(job) };
+      return { expansion: runner.expand(job), reproduce: () => reproduce(job), scenarioBase: scenarioBase?.(job) };
     },
     extend: budgetMs === undefined ? undefined : () => seeds.push((seeds.at(-1) ?? 0) + 1),
   };
@@ -65,6 +73,7 @@ export function simPreset(options: SimPresetOptions): SimPreset {
     runsAheadMax: jobs * (budgetMs === undefined ? SEEDS_AHEAD_MAX : BUDGET_SEEDS_AHEAD_MAX),
     countsInOrder: true,
     keptRunsMax: KEPT_RUNS_MAX,
+    keepFolder,
     tallyRules: rulesOfSim,
     budgetMs,
     finishesPlanned: true,
@@ -73,14 +82,28 @@ export function simPreset(options: SimPresetOptions): SimPreset {
   };
 
   function jobAt(index: number): SimJob {
-    return { seed: seeds[Math.floor(index / entries.length)] ?? 0, entry: index % entries.length };
+    const position = Math.floor(index / entries.length);
+    return { seed: firstSeeds[position] ?? seeds[position] ?? 0, entry: index % entries.length };
   }
 
   async function run({ index }: Attempt): Promise<RunResult | undefined> {
     const job = jobAt(index);
     const result = await threads.run(job);
     if (result === undefined) return undefined;
-    return { ...result, run: { ...result.run, checkers: shared(result.run.checkers), reproduce: reproduce(job, undefined) } };
+    return { ...result, run: { ...result.run, checkers: shared(result.run.checkers), reproduce: reproduce(job) } };
+  }
+
+  /**
+   * A thread has optimized its code by now, and so repeats the run sooner than this one. But a user's module may carry state from one seed to
+   * the next, which shows only where those seeds have not run.
+   */
+  async function keepFolder(index: number, run: RunSummary, root: string): Promise<RunResult> {
+    const job = jobAt(index);
+    const commands = defined({ reproduce: replaysKeptRuns === true ? undefined : reproduce(job), scenarioBase: scenarioBase?.(job) });
+    const again = { ...job, keep: { run, root, ...commands } };
+    const isBuiltIn = entries[job.entry]?.system.from === undefined;
+    const inThread = isBuiltIn ? await threads.runFirst?.(again) : undefined;
+    return inThread ?? (await inNewTask(runner.expand(job).system, () => runner.run(again)));
   }
 
   /** Nearly all seeds have the same checker results: equal ones are stored once, so that memory use stays constant. */

@@ -12,6 +12,13 @@ export interface Pool<Job, Result> {
   close(): Promise<void>;
 }
 
+export interface WorkerPool<Job, Result> extends Pool<Job, Result> {
+  /** Like `run`, but the job goes before all that wait, and `limit` neither counts nor skips it. */
+  runFirst(job: Job): Promise<Result | undefined>;
+  /** Skips the jobs beyond the limit, and finds workers for the others. The pool calls it whenever a job is added or ends. */
+  feed(): void;
+}
+
 /** `start` and `run` reject only if workers cannot run at all. */
 export interface PoolWorker<Job, Result> {
   /** Called before each job. Resolves when the job can begin at once: until then, it stays in the queue. */
@@ -22,7 +29,7 @@ export interface PoolWorker<Job, Result> {
 }
 
 interface Request<Job, Result> {
-  /** In the order of the calls, from 0. */
+  /** In the order of the calls of `run`, from 0. It is -1 for `runFirst`. */
   readonly position: number;
   readonly job: Job;
   resolve(result: Result | undefined): void;
@@ -30,7 +37,7 @@ interface Request<Job, Result> {
 }
 
 /** `size`: how many workers may be busy now. */
-export function openPool<Job, Result>(size: () => number, openWorker: () => PoolWorker<Job, Result>): Pool<Job, Result> {
+export function openPool<Job, Result>(size: () => number, openWorker: () => PoolWorker<Job, Result>): WorkerPool<Job, Result> {
   const idle: PoolWorker<Job, Result>[] = [];
   const busy = new Map<PoolWorker<Job, Result>, AbortController>();
   const waiting: Request<Job, Result>[] = [];
@@ -38,11 +45,18 @@ export function openPool<Job, Result>(size: () => number, openWorker: () => Pool
   let startingCount = 0;
   let allowedCount = Number.POSITIVE_INFINITY;
   let failure: unknown;
-  return { run, limit, close };
+  return { run, runFirst, limit, feed, close };
 
   function run(job: Job): Promise<Result | undefined> {
     return new Promise((resolve, reject) => {
       waiting.push({ position: requestCount++, job, resolve, reject });
+      feed();
+    });
+  }
+
+  function runFirst(job: Job): Promise<Result | undefined> {
+    return new Promise((resolve, reject) => {
+      waiting.unshift({ position: -1, job, resolve, reject });
       feed();
     });
   }
@@ -58,7 +72,6 @@ export function openPool<Job, Result>(size: () => number, openWorker: () => Pool
     await Promise.all([...idle, ...busy.keys()].map((worker) => worker.close?.()));
   }
 
-  /** Skips the jobs beyond the limit, and finds workers for the others. */
   function feed(): void {
     if (failure !== undefined) for (const { reject } of waiting.splice(0)) reject(failure);
     while ((waiting.at(-1)?.position ?? -1) >= allowedCount) waiting.pop()?.resolve(undefined);

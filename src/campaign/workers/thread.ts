@@ -1,20 +1,26 @@
-/** Workers that simulate seeds. Each is a thread (`thread-main.ts`) that loads the code once, draws the plans itself, and writes no files. */
+/** Workers that simulate seeds. Each is a thread (`thread-main.ts`) that loads the code once and draws the plans itself. */
+import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { FaultlineError, packageUrl, toError } from '../../core/index.ts';
+import { FaultlineError, type Ms, packageUrl, toError } from '../../core/index.ts';
 import { prepareWorkers } from '../../run/index.ts';
 import { brokenSeed, type SeedResult, type SimJob, type SimSubject } from '../sim/seed-runner.ts';
-import { openPool, type Pool, type PoolWorker } from './pool.ts';
+import { openPool, type Pool, type PoolWorker, type WorkerPool } from './pool.ts';
 
 /** A thread that dies costs at most one seed, and is replaced. After more than this many deaths the pool fails. */
 const DEATHS_MAX = 20;
 /** A run creates many short-lived objects: a larger young generation saves a tenth of the time. */
 const YOUNG_GENERATION_MIB = 96;
+/** A new thread spends about this much CPU time on loading and optimizing the code. Most bugs show before that would pay. */
+const WARM_UP_CPU_MS: Ms = 5000;
+const WARM_UP_POLL_MS: Ms = 100;
 
-export type SeedPool = Pool<SimJob, SeedResult>;
+export type SeedPool = Pool<SimJob, SeedResult> & Partial<Pick<WorkerPool<SimJob, SeedResult>, 'runFirst'>>;
 
 export interface SeedPoolOptions {
   /** The number of threads. */
   readonly jobs: number;
+  /** The other threads start only if the campaign outlasts the warm-up of the first. */
+  readonly startsWithOne?: boolean;
   readonly subject: SimSubject;
 }
 
@@ -24,13 +30,30 @@ export interface ThreadStart {
   readonly hasBegun: Int32Array;
 }
 
-export function openThreadPool({ jobs, subject }: SeedPoolOptions): SeedPool {
+export function openThreadPool({ jobs, startsWithOne = false, subject }: SeedPoolOptions): SeedPool {
   prepareWorkers();
   const deaths = { count: 0 };
-  return openPool(
-    () => jobs,
+  let size = startsWithOne ? 1 : jobs;
+  const pool = openPool(
+    () => size,
     () => threadWorker(subject, deaths),
   );
+  if (size < jobs)
+    afterWarmUp(() => {
+      size = jobs;
+      pool.feed();
+    });
+  return pool;
+}
+
+function afterWarmUp(act: () => void): void {
+  const before = process.cpuUsage();
+  const timer = setInterval(() => {
+    const { user, system } = process.cpuUsage(before);
+    if ((user + system) / 1000 < WARM_UP_CPU_MS) return;
+    clearInterval(timer);
+    act();
+  }, WARM_UP_POLL_MS).unref();
 }
 
 /** `deaths`: of all threads of the pool. */
@@ -44,7 +67,9 @@ function threadWorker(subject: SimSubject, deaths: { count: number }): PoolWorke
   return { start, run, close };
 
   async function start(): Promise<void> {
-    if (thread !== undefined && death === undefined) return;
+    // The campaign counts the last result first, because that may leave no further seed to run.
+    if (thread !== undefined) await setImmediate();
+    if (isClosed || (thread !== undefined && death === undefined)) return;
     death = undefined;
     thread = spawn();
     // The first message says that the code is loaded.

@@ -15,6 +15,8 @@ import {
   outstandingRuns,
   type PlannedRun,
   requireReplaceable,
+  type SeedShares,
+  seedSharesOf,
   selectionOf,
 } from '../../campaign/index.ts';
 import { findProgram } from '../../cluster/local/index.ts';
@@ -44,6 +46,7 @@ import {
   MASKED_CHARS_MIN,
   type NodeEnvironment,
   resolvePlan,
+  systemOf,
 } from '../../run/index.ts';
 import { readCampaigns } from '../../store/index.ts';
 import { isPlanFile, namesPlans, parseSeeds, type SuiteEntry } from '../../suite/index.ts';
@@ -159,6 +162,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     hasDefaultFaults: job.entry.open?.includes('faults') === true,
     strategy: isStored(job.entry) ? undefined : strategyOfJob(job, flags, world),
   });
+  const sharesOf = (entry: SuiteEntry): SeedShares => seedSharesOf(entry, systemOf(subject.systems, entry.system), entry.world ?? world);
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
     ['--world', flags.world],
@@ -176,7 +180,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     suite: subject.name,
     ...defined({ file: subject.file, passHint: subject.passHint }),
     runs: jobs.map(runOf),
-    ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, flags, world, runOf) }),
+    ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, flags, sharesOf, runOf) }),
     gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, worlds) }),
     newBaselines,
     world,
@@ -210,7 +214,7 @@ function isSearched(entry: SuiteEntry): boolean {
 function* furtherRuns(
   first: readonly Job[],
   flags: RunFlags,
-  world: WorldName,
+  sharesOf: (entry: SuiteEntry) => SeedShares,
   runOf: (job: Job) => PlannedRun,
 ): Generator<PlannedRun, void> {
   const searched = first.filter(({ entry }) => isSearched(entry));
@@ -218,9 +222,7 @@ function* furtherRuns(
   for (let round = 1; round <= rounds; round += 1) {
     for (const { entry, seed } of searched) {
       const goesDeeper = hasScenarios(entry) && (flags.explore ?? flags.attach) === undefined && onlyScenarioOf(entry) === undefined;
-      yield runOf(
-        goesDeeper ? { entry, seed: deepSeedOf(seed, round, entry.world ?? world), explore: 'deep' } : { entry, seed: seed + round },
-      );
+      yield runOf(goesDeeper ? { entry, seed: deepSeedOf(seed, round, sharesOf(entry)), explore: 'deep' } : { entry, seed: seed + round });
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Which strategy draws the plan of a simulated run if `--explore` names none. */
 import { hasGroup } from '../../agenda/index.ts';
-import { baselineFileOf, drawPlan, type ExploreStrategy, readBaseline, type SeedStrategies } from '../../campaign/index.ts';
+import { baselineFileOf, drawPlan, type ExploreStrategy, readBaseline, type SeedStrategies, seedSharesOf } from '../../campaign/index.ts';
 import { fixedNodesOf, hasDefault, orUndefined, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
 import { systemOf } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
@@ -33,6 +33,10 @@ export function simStrategiesOf(entry: SuiteEntry, flags: SubjectFlags, { system
   // A system with services has no cluster to draw, so `deep` only gives some of its seeds more stalls.
   if (fixedNodesOf(plain.system) !== undefined) return { usual: 'random', ofScenarios: 'deep' };
   const hasFailovers = hasGroup(plain.plan, 'failover');
+  if (hasFailovers && seedSharesOf(entry, plain.system, 'simulated') === 'single-scenarios') {
+    const strategies = { usual: 'swarm', ofScenarios: 'deep', hasSingleScenarios: true } as const;
+    return isBuiltIn ? strategies : { ...strategies, plainSeed: firstSeed };
+  }
   if (isBuiltIn) return { usual: 'swarm', ofScenarios: hasFailovers ? 'deep' : 'swarm' };
   return { usual: 'swarm', ofScenarios: hasFailovers ? 'deep' : 'random', plainSeed: firstSeed };
 }

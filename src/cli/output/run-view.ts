@@ -3,7 +3,7 @@ import { hasGroup } from '../../agenda/index.ts';
 import type { CampaignObserver, ExploreStrategy, LeftBehind } from '../../campaign/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
 import type { Ms, Plan } from '../../core/index.ts';
-import { defined, getOrInsert, worldNamed } from '../../core/index.ts';
+import { askedScenarioOf, defined, getOrInsert, worldNamed } from '../../core/index.ts';
 import { describeFinding } from '../../findings/index.ts';
 import {
   formatRunDetails,
@@ -50,9 +50,9 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   const style = terminalStyle(options.verbose);
   const { isParallel = false, budgetMs, plans = [] } = options;
   const scenarioLine = scenarioLineFormat(
-    plans.map(({ name, seed, aims }) => ({ plan: name, seed, ...defined({ onlyScenario: aims?.only }) })),
+    plans.map((plan) => ({ plan: plan.name, seed: plan.seed, ...defined({ onlyScenario: askedScenarioOf(plan) }) })),
   );
-  const isTestCase = ({ aims }: Plan): boolean => options.isSummarized && aims?.only !== undefined;
+  const isTestCase = (plan: Plan): boolean => options.isSummarized && askedScenarioOf(plan) !== undefined;
   /** Nothing is printed between the lines of a list of scenarios. */
   const isQuiet = (plan: Plan): boolean => isTestCase(plan) && plans.length > 1 && options.verbose !== true;
   const setupOf = (plan: Plan, strategy?: ExploreStrategy): string => describeSetup(plan, options.verbose === true ? strategy : undefined);

@@ -1,4 +1,5 @@
 import {
+  askedScenarioOf,
   type CampaignSummary,
   type CheckerResult,
   type CpuUse,
@@ -132,7 +133,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     ),
     ops: countOperations(input.history),
     faults: input.faults,
-    ...defined({ goals, scenarios: input.scenarios, onlyScenario: plan.aims?.only }),
+    ...defined({ goals, scenarios: input.scenarios, onlyScenario: askedScenarioOf(plan) }),
     reproduce: input.reproduce,
     ...defined({ nextSteps }),
     results,

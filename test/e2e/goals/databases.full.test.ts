@@ -178,7 +178,7 @@ it('the second run of a budget has each scenario and each fault of the system', 
   const second = more?.next().value ?? undefined;
   expect(second?.expansion.plan.aims?.databaseScenarios).toBe('all');
   // A budget draws its first seed, so the run is that of a budget which has drawn 1.
-  const seed = `${deepSeedOf(1, 1, 'simulated')}`;
+  const seed = `${deepSeedOf(1, 1, 'whole-runs')}`;
   const { code, verdict } = await systems.run('--world', 'simulated', '--explore', 'deep', '--nodes', '5', '--seed', seed);
   expect(code).toBe(0);
   const attempted = (verdict.scenarios ?? []).filter(({ spans }) => spans.length > 0).map(({ scenario }) => scenario);

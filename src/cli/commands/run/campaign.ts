@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type CampaignObserver, type CampaignOptions, listRuns, runCampaign, updateBaselines } from '../../../campaign/index.ts';
-import { type CampaignSummary, defined, type RunSummary, worldNamed } from '../../../core/index.ts';
+import { askedScenarioOf, type CampaignSummary, defined, type RunSummary, worldNamed } from '../../../core/index.ts';
 import { worstRun } from '../../../report/index.ts';
 import { buildId, busyJobsOf, jobLimitOf, type NodeEnvironment } from '../../../run/index.ts';
 import { pointLatest } from '../../../store/index.ts';
@@ -48,7 +48,7 @@ export async function runPlanned(
   const hasOverallResult = hasSeveralRuns || planned.gated.some(({ expect, limits }) => expect !== undefined || limits !== undefined);
   const plans = planned.runs.map(({ expansion }) => expansion.plan);
   // Only the summary says what a skipped scenario means for the exit code.
-  const maySkip = plans.some(({ aims }) => aims?.only?.isRequired === false);
+  const maySkip = plans.some((plan) => askedScenarioOf(plan)?.isRequired === false);
   const isSummarized = hasOverallResult || maySkip || canFold();
   const people = outputForPeople(reporters);
   const output = new CampaignOutput({ kind: 'run', ...planned }, flags, reporters);

@@ -4,6 +4,7 @@ import {
   gatedEntries,
   hashCampaignDefinition,
   keepFailures,
+  ORDERED_SEED_COUNT,
   runCampaign,
   type SimJob,
   selectionOf,
@@ -11,7 +12,7 @@ import {
   strategyOfSeed,
 } from '../../../campaign/index.ts';
 import { defined, type RunSummary } from '../../../core/index.ts';
-import { type CampaignReport, formatCampaign, quote } from '../../../report/index.ts';
+import { type CampaignReport, formatCampaign } from '../../../report/index.ts';
 import { busyJobsOf, withStoriesOfRun } from '../../../run/index.ts';
 import { countSeeds, type SuiteEntry } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
@@ -34,11 +35,14 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const entries = markOldBaselines(withoutResourceLimits(selectEntries(subject.entries, flags)), subject.systems, flags, 'simulated');
   requirePossibleFaults(subject, entries, flags, 'simulated');
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
-  const allSeeds = budgetMs === undefined ? campaignSeeds(entries, flags.seed) : drawFirstSeed();
+  const askedSeeds = budgetMs === undefined ? campaignSeeds(entries, flags.seed) : drawFirstSeed();
+  const firstSeed = askedSeeds[0]?.first ?? 0;
+  const search = { systems: subject.systems, isBuiltIn: suite === undefined, firstSeed };
+  const strategy = entries.map((entry) => simStrategiesOf(entry, flags, search));
+  const ordersByCost = strategy.some(({ hasSingleScenarios }) => hasSingleScenarios);
+  const allSeeds = budgetMs !== undefined && ordersByCost ? [{ first: firstSeed, last: firstSeed + ORDERED_SEED_COUNT - 1 }] : askedSeeds;
   const { shard } = flags;
   const seeds = seedsToRun(allSeeds, entries.length, shard);
-  const search = { systems: subject.systems, isBuiltIn: suite === undefined, firstSeed: allSeeds[0]?.first ?? 0 };
-  const strategy = entries.map((entry) => simStrategiesOf(entry, flags, search));
   const isSingle = narrowsToOne(subject.entries, flags);
   const jobOf = ({ seed, entry: index }: SimJob) => {
     const entry = entries[index];
@@ -46,8 +50,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     if (entry === undefined || strategies === undefined) throw new Error(`the campaign has no entry ${index}`);
     return { entry, seed, explore: strategyOfSeed(strategies, seed) };
   };
-  const reproduce = (job: SimJob, dir: string | undefined): string => {
-    if (dir !== undefined && entries.length > 1 && !isSingle) return `npx faultline replay ${quote(dir)}`;
+  const reproduce = (job: SimJob): string => {
     const { entry, seed, explore } = jobOf(job);
     const same = { ...narrowedTo(entry, flags), ...(explore !== strategyOf(entry, flags) && { explore }) };
     return reproduceSeed(suite, same, seed, isSingle ? undefined : exactGrepPattern({ entry, seed }));
@@ -57,7 +60,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   // Unlike a replay, this command reads the known findings of the suite.
   const withRunCommand = (run: RunSummary): RunSummary => {
     const entry = entries.findIndex(({ name }) => name === run.plan);
-    return entry < 0 ? run : { ...run, reproduce: reproduce({ entry, seed: run.seed }, undefined) };
+    return entry < 0 ? run : { ...run, reproduce: reproduce({ entry, seed: run.seed }) };
   };
   const gated = gatedEntries(entries, {
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
@@ -89,8 +92,11 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     systems: subject.systems,
     seeds,
     jobs: busyJobsOf(flags.jobs),
+    startsWithOne: typeof flags.jobs !== 'number' && Number.isFinite(violationsMax),
+    ordersByCost,
     budgetMs,
     reproduce,
+    replaysKeptRuns: entries.length > 1 && !isSingle,
     scenarioBase,
   });
   const isPart = (shard?.count ?? 1) > 1;
@@ -104,7 +110,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const listed = result.counted.list;
   const hasFolders = listed.runs.some(({ dir }) => dir !== undefined);
   const hasPage = report.seedCount > 1 && (shard !== undefined || hasFolders);
-  const summary = { ...result.summary, rates: report.rates };
+  const summary = { ...result.summary, runs: result.summary.runs.toSorted((a, b) => a.seed - b.seed), rates: report.rates };
   return await output.end({ ...result, summary, reasons: report.reasons, listed }, hasPage, ({ page }) => {
     if (hasFolders && shard === undefined) {
       const failures = { ...summary, reasons: result.reasons, runs: listed.runs.map(withRunCommand) };

@@ -1,0 +1,47 @@
+/** Narrows a plan with all scenarios to one short attempt of one of them. Successive seeds take the scenarios in turn. */
+
+import { registrationOf } from '../../agenda/index.ts';
+import { type Agenda, drawOrder, type Ms, type Plan, type ResolvedSystem } from '../../core/index.ts';
+import { skippedPhases, withMajorityPhase, withOnlyScenario, workloadNamed } from '../../run/index.ts';
+import type { Kept } from './kept.ts';
+import { singleScenarioNumber } from './seed-shares.ts';
+
+/** The first attempt begins within this time, and goes on to its end. The next seed finds more than a repeat would. */
+const TIME_LIMIT_MS: Ms = 1500;
+/** Operations are most of a run's cost. With fewer than these in a second, several scenarios miss their situation. */
+const RATE_MAX = 100;
+/** A costly scenario takes its turn in one of this many rounds. */
+const COSTLY_ROUNDS = 4;
+
+/** Undefined if the system can have none of the scenarios. Like a seed of a swarm, the run leaves its open goals to the others. */
+export function withDrawnScenario(plan: Plan, system: ResolvedSystem, kept: Kept): Plan | undefined {
+  const { aims, seed, load, phases } = plan;
+  if (aims?.agenda === undefined) return undefined;
+  const drawnFrom = candidatesOf(aims.agenda);
+  const workload = workloadNamed(plan.workload.name, system);
+  for (const name of orderOfSeed(drawnFrom, seed)) {
+    const alone = withMajorityPhase(withOnlyScenario({ ...plan, aims }, { name, isRequired: false }, system), system);
+    if (alone.aims === undefined || skippedPhases({ plan: alone, system, workload }) !== undefined) continue;
+    return {
+      ...alone,
+      load: { ...load, ratePerSecond: kept.load.ratePerSecond ?? Math.min(load.ratePerSecond || RATE_MAX, RATE_MAX) },
+      phases: { ...alone.phases, safetyMs: kept.phases.safetyMs ?? Math.min(phases.safetyMs, TIME_LIMIT_MS) },
+      aims: { ...alone.aims, drawnFrom, overtimeMs: 0 },
+    };
+  }
+  return undefined;
+}
+
+/** The swarm has the faults of the scenarios for coverage, and runs those of the module in every seed. */
+function candidatesOf({ items }: Agenda): string[] {
+  const selected = items.filter(({ state }) => state === 'selected').map(({ scenario }) => scenario);
+  return selected.filter((name) => ['failover', 'database'].includes(registrationOf(name)?.group ?? ''));
+}
+
+/** The scenario whose turn it is, and then those that stand in if it cannot run. */
+function orderOfSeed(names: readonly string[], seed: number): string[] {
+  const cheap = names.filter((name) => registrationOf(name)?.isCostly !== true);
+  const turns = [...Array.from({ length: COSTLY_ROUNDS - 1 }, () => cheap).flat(), ...names];
+  const due = turns[singleScenarioNumber(seed) % turns.length];
+  return due === undefined ? [] : [due, ...drawOrder(cheap, seed, 'deep', 'scenario')];
+}

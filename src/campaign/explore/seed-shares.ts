@@ -1,0 +1,60 @@
+/** Which seeds of a search have scenarios. The shares are fixed, so the run of a seed never depends on the results of others. */
+
+import { fixedNodesOf, hasDefault, type ResolvedSystem, type WorldName, worldNamed } from '../../core/index.ts';
+import type { SuiteEntry } from '../../suite/index.ts';
+
+/**
+ * - `real`: a cluster takes seconds to start, so most runs have many scenarios in a row.
+ * - `whole-runs`: a simulated default run costs as much as twenty swarm runs, so it gets few of the seeds.
+ * - `single-scenarios`: one scenario costs about as much as a swarm run, so it gets more of them.
+ */
+export type SeedShares = 'real' | 'whole-runs' | 'single-scenarios';
+
+/** With single scenarios, one in this many seeds has one. */
+const SINGLE_SCENARIO_PERIOD = 2;
+
+/** An application has no cluster to vary, and most of its scenarios need the links that a whole run has seen. */
+export function seedSharesOf(entry: SuiteEntry, system: ResolvedSystem, world: WorldName): SeedShares {
+  if (worldNamed(world).realProcesses) return 'real';
+  return hasDefault(entry, 'single-scenario-seeds') && fixedNodesOf(system) === undefined ? 'single-scenarios' : 'whole-runs';
+}
+
+export function isSeedOfScenarios(seed: number, shares: SeedShares): boolean {
+  switch (shares) {
+    case 'real':
+      return seed % 3 !== 0;
+    case 'whole-runs':
+      return seed % 5 === 0;
+    case 'single-scenarios':
+      return seed % SINGLE_SCENARIO_PERIOD === 0;
+  }
+}
+
+/** Whether the seed may have any scenario, and every fault of the system. Of the seeds with whole runs, half do. */
+export function isSeedOfAllScenarios(seed: number, shares: SeedShares): boolean {
+  switch (shares) {
+    case 'real':
+      return seed % 3 === 1;
+    case 'whole-runs':
+      return seed % 10 === 0;
+    case 'single-scenarios':
+      return isSeedOfScenarios(seed, shares);
+  }
+}
+
+/** The position of a seed among those with a single scenario. */
+export function singleScenarioNumber(seed: number): number {
+  return Math.floor(seed / SINGLE_SCENARIO_PERIOD);
+}
+
+/**
+ * The seed for this round of a search, from 1. The search has begun with a default run. So among whole runs, the next seed with all
+ * scenarios comes first, and the others follow in their order.
+ */
+export function deepSeedOf(firstSeed: number, round: number, shares: SeedShares): number {
+  if (shares === 'single-scenarios') return firstSeed + round;
+  let distance = 1;
+  while (!isSeedOfAllScenarios(firstSeed + distance, shares)) distance += 1;
+  if (round === 1) return firstSeed + distance;
+  return firstSeed + (round <= distance ? round - 1 : round);
+}
