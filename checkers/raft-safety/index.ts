@@ -34,6 +34,7 @@ export const raftSafety: Checker = {
       traceContains,
       found,
       hasOneClock: worldNamed(plan.world).oneClock,
+      canReadTraces: worldNamed(plan.world).startsNodes,
       memoryBytes: plan.limits.checkerMemoryBytes,
       restarts: () => restartGuarantees(plan),
     }),

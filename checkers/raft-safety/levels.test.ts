@@ -8,9 +8,9 @@ import { modelTrace } from './test-model-cluster.ts';
 import { correctRules } from './test-model-rules.ts';
 import { clusterWithLeader, write } from './test-scenario-cluster.ts';
 
-function open(traceContains: readonly string[], faults: readonly string[] = [], traced = true, phases = {}) {
+function open(traceContains: readonly string[], faults: readonly string[] = [], traced = true, phases = {}, world = 'local') {
   const system = { nodes: ['n1', 'n2', 'n3'] };
-  const plan = { world: 'local', system, phases, faults: faults.map((kind) => ({ kind })), limits: { checkerMemoryBytes: 2 ** 28 } };
+  const plan = { world, system, phases, faults: faults.map((kind) => ({ kind })), limits: { checkerMemoryBytes: 2 ** 28 } };
   return raftSafety.open({ plan: plan as unknown as CheckContext['plan'], model: 'kv', traced, traceContains, found: () => {} });
 }
 
@@ -288,6 +288,17 @@ describe('storage events', () => {
 
   it('name the full trace as the next level', () => {
     expect(check(trace(...begun), 'storage').nextLevel).toContain('a full trace');
+  });
+
+  it('are not advised for an attached cluster, whose traces no run reads', () => {
+    const nextLevelIn = (world: string) => {
+      const session = open([], [], false, {}, world);
+      const items = modelTrace({ seed: 1, nodeCount: 3, steps: 400, rules: correctRules });
+      for (const observation of statuses(items, 10)) session.status?.(observation);
+      return session.finish().nextLevel;
+    };
+    expect(nextLevelIn('local')).toContain('write storage events');
+    expect(nextLevelIn('attached')).toContain('let Faultline start the nodes');
   });
 
   it('make the verdict unknown if one is malformed', () => {

@@ -26,12 +26,15 @@ import { readEvent } from './trace.ts';
 const BYTES_PER_REMEMBERED = 256;
 /** The rules of one group take as much memory as this many items. */
 const REMEMBERED_PER_GROUP = 128;
+const WITH_OWN_NODES = 'let Faultline start the nodes, because it reads no traces of an attached cluster';
 
 export interface SessionOptions {
   readonly traced: boolean;
   readonly traceContains: readonly string[];
   readonly hasOneClock: boolean;
   readonly memoryBytes: number;
+  /** Whether the run would read traces if the nodes wrote them. Default: true. */
+  readonly canReadTraces?: boolean;
   /** Absent for trace files, which have no statuses. */
   readonly restarts?: () => Restarts;
   readonly found: (finding: Finding) => void;
@@ -102,8 +105,8 @@ export class RaftSafetySession implements CheckerSession {
     const level = this.#level();
     const idle = ruleNames.filter((rule) => result.counts?.[rule] === 0);
     const notEvaluated = Object.fromEntries(idle.map((rule) => [rule, whatEnables(rule, level, this.#declaration)]));
-    if (result.verdict !== 'valid' || !this.#isVacuous(result.counts ?? {}))
-      return { ...result, notEvaluated, ...defined({ nextLevel: nextLevels[level] }) };
+    const nextLevel = this.#options.canReadTraces === false ? WITH_OWN_NODES : nextLevels[level];
+    if (result.verdict !== 'valid' || !this.#isVacuous(result.counts ?? {})) return { ...result, notEvaluated, ...defined({ nextLevel }) };
     return {
       ...result,
       verdict: 'unknown',

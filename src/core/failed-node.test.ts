@@ -122,6 +122,7 @@ describe('explainLog', () => {
 
   it('describes how the node ended', () => {
     expect(['exit code 1', 'SIGSEGV'].map(describeExit)).toEqual(['exited with code 1', 'was ended by SIGSEGV']);
+    expect(describeExit('an unknown exit status')).toBe('ended with an unknown exit status');
   });
 });
 

@@ -34,8 +34,12 @@ const OTHER_LINES_MAX = 3;
 /** The report of a sanitizer or a virtual machine is taken to have at most this many lines. */
 const REPORT_LINES_MAX = 150;
 
+/** How a node has ended whose process is no child of the harness. */
+export const UNKNOWN_EXIT = 'an unknown exit status';
+
 /** Describes `exit code 1` or `SIGSEGV`, as stored in the run's history, to be placed after a node's name. */
 export function describeExit(how: string): string {
+  if (how === UNKNOWN_EXIT) return `ended with ${how}`;
   const [, code] = /^exit code (\d+)$/.exec(how) ?? [];
   return code === undefined ? `was ended by ${how}` : `exited with code ${code}`;
 }

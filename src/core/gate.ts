@@ -14,7 +14,7 @@ export interface RunFigures {
   readonly okCount: number;
   /** Only for a seed of `sim` that varies an entry which another seed runs unchanged. A limit is not missed because of what was drawn. */
   readonly varied?: {
-    /** A swarm has drawn the load or the kinds of fault, on which the number and the share of successes depend. */
+    /** The seed has drawn its load, its kinds of fault or its scenario, on which the number and the share of successes depend. */
     readonly hasOtherLoad: boolean;
     /** Late copies of a lost leader's heartbeats can delay a failover by so much. */
     readonly lateCopiesMs: Ms;

@@ -19,7 +19,7 @@ export const scenarioGroups: readonly Section[] = [
   {
     title: 'Failovers',
     introduction:
-      'These are [the default of a cluster](../guides/suites.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order. A pass lists under `not tested` those that were not triggered, and those whose [situation](../guides/suites.md#situations) was not seen.',
+      'These are [the default of a cluster](../guides/suites.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order, or in simulation gives each its own seeds. A pass lists under `not tested` those that were not triggered, and those whose [situation](../guides/suites.md#situations) was not seen.',
     scenarios: scenariosInGroup('failover'),
   },
   {

@@ -87,3 +87,13 @@ it('lists a shared goal without a place until some run has met it', () => {
   add(2, [{ ...outage, evidence: 'f2' }]);
   expect(tally.list()[0]?.evidence).toBe('seed 2: f2');
 });
+
+it('tells why a seed has missed a scenario, not that others left it to that seed', () => {
+  const missed: Goal = { id: 'a/cluster', what: 'a is triggered', test: 'a', required: false, isShared: true, advice: 'Declare snapshots' };
+  const leftToOthers: Goal = { ...missed, advice: 'Try more seeds', isForOtherSeeds: true };
+  const tally = new GoalTally();
+  for (const [seed, goal] of [leftToOthers, missed, leftToOthers].entries()) {
+    tally.add({ seed, outcome: 'pass', goals: [goal], checkers: {}, ops: { ok: 1, fail: 0, info: 0 }, faults: [], reproduce: '' });
+  }
+  expect(tally.list()).toEqual([missed]);
+});

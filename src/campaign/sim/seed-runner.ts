@@ -112,7 +112,7 @@ export class SeedRunner {
     const entry = entries[index];
     const plainSeed = typeof strategy === 'string' ? undefined : strategy[index]?.plainSeed;
     if (figures === undefined || entry === undefined || plainSeed === undefined || seed === plainSeed) return verdict;
-    const hasOtherLoad = plan.swarmKinds !== undefined && leavesLoadOpen(entry);
+    const hasOtherLoad = plan.aims?.drawnFrom !== undefined || (plan.swarmKinds !== undefined && leavesLoadOpen(entry));
     return { ...verdict, figures: { ...figures, varied: { hasOtherLoad, lateCopiesMs: lateCopiesMsOf(plan) } } };
   }
 }

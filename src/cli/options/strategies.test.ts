@@ -45,7 +45,10 @@ describe('run --world simulated', () => {
 });
 
 it.each<[Partial<RunFlags>, string | undefined, string]>([
-  [{}, undefined, 'swarm swarm deep'],
+  [{}, undefined, 'swarm deep swarm'],
+  [{ edition: 1 }, undefined, 'swarm swarm deep'],
+  [{ edition: 2 }, scenarios, 'random deep swarm'],
+  [{ timeLimit: '4s' }, undefined, 'swarm swarm swarm'],
   [{ explore: 'swarm' }, undefined, 'swarm swarm swarm'],
   [{ nemesis: 'partition' }, undefined, 'swarm swarm swarm'],
   [{ scenario: 'figure-eight' }, undefined, 'random random random'],

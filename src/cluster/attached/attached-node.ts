@@ -17,6 +17,7 @@ import {
   messageOf,
   type NodeId,
   probeThrew,
+  UNKNOWN_EXIT,
   withinBound,
 } from '../../core/index.ts';
 import { type ClusterObserver, type NodeState, notBack, type ProbeFailure } from '../index.ts';
@@ -384,7 +385,7 @@ export class AttachedNode {
 
   #died(words: LastOutput, hint: string | undefined): void {
     this.state = 'down';
-    const death = { ...this.#lastWords(), ...words, how: 'an unknown exit status', ...defined({ hint }) };
+    const death = { ...this.#lastWords(), ...words, how: UNKNOWN_EXIT, ...defined({ hint }) };
     for (const observer of [...this.#context.observers]) observer.died?.(death);
   }
 

@@ -19,7 +19,7 @@ async function expectRepeatable(runs: readonly RunSummary[]): Promise<void> {
 }
 
 it('repeats the seeds of sim, whichever strategy they had', async () => {
-  const runs = await runsOf('sim --seeds 4..5 --nodes 3 --rate 30 --time-limit 10s --jobs 1');
+  const runs = await runsOf('sim --seeds 5..6 --nodes 3 --rate 30 --time-limit 10s --jobs 1');
   expect(runs.map(({ reproduce }) => /--explore (\w+)/.exec(reproduce)?.[1])).toEqual(['swarm', 'deep']);
   await expectRepeatable(runs);
 });

@@ -5,6 +5,7 @@ import { afterAll, expect, it } from 'vitest';
 import { deepSeedOf, drawPlan } from '../../../src/campaign/index.ts';
 import { planCampaign } from '../../../src/cli/options/plan-runs.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
+import { simulateRun } from '../../../src/run/index.ts';
 import { registry } from '../../../src/scenarios/index.ts';
 import { runCli } from '../support/test-cli.ts';
 import { type GoalRun, GoalSystems } from './test-systems.ts';
@@ -172,20 +173,52 @@ it('a suite that names its faults keeps its scenarios, and says so', async () =>
   expect(run.stdout).toMatch(/not tested +the scenarios for databases/);
 });
 
-it('the second run of a budget has each scenario and each fault of the system', async () => {
-  const flags = { bug: [], env: [], reporter: [], results: 'results', budget: '1m', nodes: 5 };
-  const { more } = await planCampaign([], { ...flags, world: 'simulated' }, {});
+const budgetFlags = { bug: [], env: [], reporter: [], results: 'results', budget: '1m', nodes: 5 };
+const ofClusters = registry.filter(({ group }) => group === 'failover' || group === 'database');
+
+it('the second run of a budget on real processes has all scenarios', async () => {
+  const { more } = await planCampaign([], budgetFlags, {});
+  expect(more?.next().value?.expansion.plan.aims?.databaseScenarios).toBe('all');
+});
+
+it('in edition 1, the second run of a simulated budget has each scenario and each fault of the system', async () => {
+  const { more } = await planCampaign([], { ...budgetFlags, world: 'simulated', edition: 1 }, {});
   const second = more?.next().value ?? undefined;
   expect(second?.expansion.plan.aims?.databaseScenarios).toBe('all');
   // A budget draws its first seed, so the run is that of a budget which has drawn 1.
   const seed = `${deepSeedOf(1, 1, 'whole-runs')}`;
-  const { code, verdict } = await systems.run('--world', 'simulated', '--explore', 'deep', '--nodes', '5', '--seed', seed);
+  const { code, verdict } = await systems.run(
+    '--world',
+    'simulated',
+    '--edition',
+    '1',
+    '--explore',
+    'deep',
+    '--nodes',
+    '5',
+    '--seed',
+    seed,
+  );
   expect(code).toBe(0);
   const attempted = (verdict.scenarios ?? []).filter(({ spans }) => spans.length > 0).map(({ scenario }) => scenario);
-  const wanted = registry.filter(({ group }) => group === 'failover' || group === 'database').map(({ scenario }) => scenario.name);
+  const wanted = ofClusters.filter(({ since = 0 }) => since <= 1).map(({ scenario }) => scenario.name);
   expect(attempted).toEqual(expect.arrayContaining(wanted));
   expect(verdict.faults.map(({ kind }) => kind)).toEqual(
     expect.arrayContaining(Object.keys(second?.expansion.system.catalog.faults ?? {})),
+  );
+});
+
+it('in edition 2, the seeds of a simulated search attempt each scenario and each fault of the system', async () => {
+  const { entries, systems: known } = await subjectWithoutPlans(undefined, { bug: [], nodes: 5 }, 'simulated');
+  const seeds = Array.from({ length: 4 * ofClusters.length }, (_, i) => 2 * i);
+  const drawn = entries.flatMap((entry) => seeds.map((seed) => drawPlan(entry, seed, 'deep', { nodeCount: 5 }, known)));
+  const oneOfEach = new Map(drawn.map((expansion) => [expansion.plan.aims?.only?.name, expansion]));
+  const verdicts = [...oneOfEach.values()].map((expansion) => simulateRun({ expansion, reproduce: () => '' }).verdict);
+  expect(new Set(verdicts.map(({ outcome }) => outcome))).toEqual(new Set(['pass']));
+  const attempted = verdicts.flatMap(({ scenarios = [] }) => scenarios.filter(({ spans }) => spans.length > 0));
+  expect(attempted.map(({ scenario }) => scenario).sort()).toEqual(ofClusters.map(({ scenario }) => scenario.name).sort());
+  expect(verdicts.flatMap(({ faults }) => faults.map(({ kind }) => kind))).toEqual(
+    expect.arrayContaining(Object.keys(drawn[0]?.system.catalog.faults ?? {})),
   );
 });
 

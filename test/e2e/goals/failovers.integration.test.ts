@@ -9,10 +9,11 @@ import { parsePlan } from '../../../src/suite/index.ts';
 import { simulate } from './test-default-run.ts';
 
 it.each([
-  ['random', 1],
-  ['deep', 5],
-] as const)('passes correct nodes with %s, and repeats the run from its stored plan', async (strategy, seed) => {
-  const { verdict, plan } = await simulate([], seed, strategy);
+  ['random', 1, 2],
+  ['deep', 5, 1],
+  ['deep', 6, 2],
+] as const)('passes correct nodes with %s and seed %i, and repeats the run from its stored plan', async (strategy, seed, edition) => {
+  const { verdict, plan } = await simulate([], seed, strategy, edition);
   expect(verdict.outcome).toBe('pass');
   expect(verdict.goals?.find(({ id }) => id === 'stale-leader-returns/cluster')).toHaveProperty('evidence');
   const stored = resolvePlan(parsePlan(JSON.stringify(plan), 'plan.json'));

@@ -6,7 +6,7 @@ import { DEFAULT_SEEDS } from '../../options/options.ts';
 import { DRAWN_SEED_MAX, emptyShard, requireFewRuns } from '../../options/plan-runs.ts';
 import { countShardRuns } from '../../options/shard.ts';
 
-/** The seeds of all shards, in ascending order without duplicates, so the lowest failing seed comes first. */
+/** The seeds of all shards, in ascending order without duplicates. */
 export function campaignSeeds(entries: readonly Pick<SuiteEntry, 'seeds'>[], option: string | undefined): SeedRange[] {
   const ofSuite =
     option === undefined ? entries.flatMap(({ seeds = [] }) => consecutiveRanges(seeds).map(([first, last]) => ({ first, last }))) : [];
