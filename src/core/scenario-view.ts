@@ -85,6 +85,8 @@ export interface FullScenarioView extends ScenarioView {
   steps(): readonly FaultStep[];
   /** What has become of them. Default: of all kinds. */
   faults(kind?: string): RecordedFault[];
+  /** Those of `faults` with these ids. Unlike `faults`, it stays quick in a long run, so a scenario may poll it. */
+  faultsWithIds?(ids: readonly string[]): RecordedFault[];
   /** Those of them that had an effect. */
   effectiveFaults(kind: string): RecordedFault[];
   /** Its outcome is undefined until it has ended, and `unavailable` if so many disks were lost that no majority could serve. */

@@ -114,7 +114,7 @@ export interface Nemesis {
    * One report for each step, in plan order, followed by one for each stop and cut of the majority phase once that has begun. `beganAtMs`
    * and `endedAtMs` are on the cluster's clock. Final after `endAll`.
    */
-  reports(): FaultReport[];
+  reports(isWanted?: (id: string) => boolean): FaultReport[];
   /** The faults that are active now, for the progress display: `kill n2`. */
   active(): string[];
   /** The leader, according to the nodes' reports. */
@@ -205,7 +205,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       else endAll((error) => (error === undefined && context.membership.missingVoters().length === 0 ? injectStops(done) : done(error)));
     },
     endAll,
-    reports: () => steps.map((step) => step.report()),
+    reports: (isWanted = () => true) => steps.filter(({ id }) => isWanted(id)).map((step) => step.report()),
     active: () => steps.filter(isAtWork).map((step) => step.title),
   };
 

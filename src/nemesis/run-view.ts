@@ -42,7 +42,7 @@ export interface RunView {
   epochOf(node: NodeId): number | undefined;
   /** The scheduled steps and the decisions so far. */
   decided(): Pick<Plan, 'faults' | 'core' | 'aims'>;
-  reports(): readonly FaultReport[];
+  reports(isWanted?: (id: string) => boolean): readonly FaultReport[];
   /** Whether a violation is certain, so that open goals no longer matter. */
   hasViolation(): boolean;
   /** Whether the faults have ended because the system did not recover. */

@@ -8,6 +8,7 @@ import {
   defaultTiming,
   drawInteger,
   drawItem,
+  type FaultStep,
   type FullScenarioView,
   faultKindOf,
   formatSeconds,
@@ -101,9 +102,10 @@ export function createScenarioView(run: RunView, agenda: Agenda): ViewWithAgenda
     describeKind: (kind) => describeKind(kind, run),
     goalsOfKinds: (of) => declaredGoals(of, run),
     steps: () => run.decided().faults,
-    faults: (kind) => recordedFaults(kind, run),
+    faults: (kind) => faultsOfKind(kind, run),
+    faultsWithIds: (ids) => recordedFaults(({ id }) => ids.includes(id), run),
     effectiveFaults: (kind) =>
-      recordedFaults(kind, run).filter(({ report }) => report.state === 'in-force' && activity.faultStarts.has(report.id)),
+      faultsOfKind(kind, run).filter(({ report }) => report.state === 'in-force' && activity.faultStarts.has(report.id)),
     majorityPhase: () => ({ stops: plan.phases.coreMs === 0 ? [] : (run.decided().core?.stops ?? []), outcome: run.majorityOutcome() }),
   };
 }
@@ -180,23 +182,30 @@ function describeKind(kind: string, run: RunView): KindView {
   };
 }
 
+function faultsOfKind(kind: string | undefined, run: RunView): RecordedFault[] {
+  return recordedFaults((step) => kind === undefined || step.kind === kind, run);
+}
+
 /** The stops of the majority phase are no steps, so they are left out. */
-function recordedFaults(kind: string | undefined, run: RunView): RecordedFault[] {
-  const steps = new Map(run.decided().faults.map((step) => [step.id, step]));
-  return run.reports().flatMap((report): RecordedFault[] => {
-    const step = steps.get(report.id);
-    if (step === undefined || (kind ?? report.kind) !== report.kind) return [];
-    const start = run.activity.faultStarts.get(report.id) ?? { kind: report.kind, targets: [], working: [], leaders: [], okCount: 0 };
-    const fault = {
-      ...start,
-      step,
-      report,
-      label: `${report.id} at ${formatSeconds(report.beganAtMs ?? 0)}`,
-      commonName: commonNameOf(step),
-      links: report.target.flatMap((text) => parseLink(text) ?? []),
-      broken: brokenLinksOf(report.effect),
-      nodesWithData: nodesWithDataOf(report.effect) ?? start.targets,
-    };
-    return [fault];
-  });
+function recordedFaults(isWanted: (step: FaultStep) => boolean, run: RunView): RecordedFault[] {
+  const wanted = run.decided().faults.filter(isWanted);
+  const steps = new Map(wanted.map((step) => [step.id, step]));
+  return run
+    .reports((id) => steps.has(id))
+    .flatMap((report): RecordedFault[] => {
+      const step = steps.get(report.id);
+      if (step === undefined) return [];
+      const start = run.activity.faultStarts.get(report.id) ?? { kind: report.kind, targets: [], working: [], leaders: [], okCount: 0 };
+      const fault = {
+        ...start,
+        step,
+        report,
+        label: `${report.id} at ${formatSeconds(report.beganAtMs ?? 0)}`,
+        commonName: commonNameOf(step),
+        links: report.target.flatMap((text) => parseLink(text) ?? []),
+        broken: brokenLinksOf(report.effect),
+        nodesWithData: nodesWithDataOf(report.effect) ?? start.targets,
+      };
+      return [fault];
+    });
 }

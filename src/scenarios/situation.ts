@@ -135,8 +135,9 @@ export class Situation {
 
   /** How many messages or syncs these faults have met so far. */
   affectedCount(faults: readonly (string | InjectedFault | undefined)[]): number {
-    const ids = faults.map((fault) => (typeof fault === 'object' ? fault.id : fault));
-    const reports = this.#context.view.faults().filter(({ report }) => ids.includes(report.id));
+    const ids = faults.flatMap((fault) => (typeof fault === 'object' ? fault.id : (fault ?? [])));
+    const { view } = this.#context;
+    const reports = view.faultsWithIds?.(ids) ?? view.faults().filter(({ report }) => ids.includes(report.id));
     return reports.reduce((sum, { report }) => {
       const { affected = 0, delayed = 0 } = Object(report.effect);
       return sum + affected + delayed;

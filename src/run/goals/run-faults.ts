@@ -191,7 +191,7 @@ export class RunFaults {
       isUp: (node) => nemesis.isUp(node),
       epochOf: (node) => nemesis.epochOf(node),
       decided: () => decisions.toPlan(),
-      reports: () => this.#final?.faults ?? nemesis.reports(),
+      reports: (isWanted = () => true) => this.#final?.faults.filter(({ id }) => isWanted(id)) ?? nemesis.reports(isWanted),
       hasViolation: isDecided,
       majorityOutcome: () => classifyCoreResult(this.#final?.majority),
     };

@@ -51,8 +51,9 @@ export class StuckNodes {
       const value = progress[counter] ?? 0;
       if (value <= (peaks.get(node)?.value ?? 0)) continue;
       peaks.set(node, { node, value, atMs });
-      for (const other of this.#peaksInService(node, counter)) {
-        if (other.value < value && atMs - other.atMs >= STILL_MS) other.leftBehindAtMs ??= atMs;
+      for (const other of peaks.values()) {
+        const isLeftBehind = other.leftBehindAtMs === undefined && other.value < value && atMs - other.atMs >= STILL_MS;
+        if (isLeftBehind && this.#nodesOfService(node).includes(other.node)) other.leftBehindAtMs = atMs;
       }
     }
   }
@@ -78,8 +79,11 @@ export class StuckNodes {
   }
 
   #peaksInService(node: NodeId, counter: Counter): Peak[] {
-    const nodes = servicePlanOf(this.#system, node)?.nodes ?? [node];
-    return nodes.flatMap((each) => this.#peaks.get(counter)?.get(each) ?? []);
+    return this.#nodesOfService(node).flatMap((each) => this.#peaks.get(counter)?.get(each) ?? []);
+  }
+
+  #nodesOfService(node: NodeId): readonly NodeId[] {
+    return servicePlanOf(this.#system, node)?.nodes ?? [node];
   }
 }
 

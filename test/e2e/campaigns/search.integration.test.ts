@@ -62,7 +62,7 @@ it('names the scenarios that no seed has triggered, and lists its seeds in order
 });
 
 it('tries cheap seeds before the whole run of a suite, and reports the same one with any number of jobs', async () => {
-  writeFileSync(join(folder.path, 'suite.yaml'), 'name: own\nedition: 2\nsystem: raft\nnemesis: { scenarios: true }\n');
+  writeFileSync(join(folder.path, 'suite.yaml'), 'name: own\nedition: 2\nsystem: raft\nworkload: kv\nnemesis: { scenarios: true }\n');
   const search = (...more: string[]) => summaryOf('sim', 'suite.yaml', '--bug', 'stale-read', '--seeds', '1..20', ...more);
   const [{ runs }, withThree] = [await search(), await search('--jobs', '3')];
   expect(runs).toMatchObject([{ outcome: 'violation' }]);
