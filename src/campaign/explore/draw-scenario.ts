@@ -1,13 +1,16 @@
-/** Narrows a plan with all scenarios to one short attempt of one of them. Successive seeds take the scenarios in turn. */
+/** Narrows a plan with all scenarios to a short run of one of them. Successive seeds take the scenarios in turn. */
 
 import { registrationOf } from '../../agenda/index.ts';
-import { type Agenda, drawOrder, type Ms, type Plan, type ResolvedSystem } from '../../core/index.ts';
+import { type Agenda, drawOrder, type Ms, type Plan, type ResolvedSystem, timingOf } from '../../core/index.ts';
 import { skippedPhases, withMajorityPhase, withOnlyScenario, workloadNamed } from '../../run/index.ts';
 import type { Kept } from './kept.ts';
 import { singleScenarioNumber } from './seed-shares.ts';
 
-/** The first attempt begins within this time, and goes on to its end. The next seed finds more than a repeat would. */
-const TIME_LIMIT_MS: Ms = 1500;
+/**
+ * The warm-up and the final reads cost more than one attempt, and attempts differ in their order and their snapshots. So the time limit
+ * has room for two or three quick ones after the warm-up. A slow scenario gets one, which goes on to its end.
+ */
+const TIME_LIMIT = { warmUpMs: 1000, failovers: 5, attemptsMinMs: 2000 } as const;
 /** Operations are most of a run's cost. With fewer than these in a second, several scenarios miss their situation. */
 const RATE_MAX = 100;
 /** A costly scenario takes its turn in one of this many rounds. */
@@ -25,11 +28,16 @@ export function withDrawnScenario(plan: Plan, system: ResolvedSystem, kept: Kept
     return {
       ...alone,
       load: { ...load, ratePerSecond: kept.load.ratePerSecond ?? Math.min(load.ratePerSecond || RATE_MAX, RATE_MAX) },
-      phases: { ...alone.phases, safetyMs: kept.phases.safetyMs ?? Math.min(phases.safetyMs, TIME_LIMIT_MS) },
+      phases: { ...alone.phases, safetyMs: kept.phases.safetyMs ?? Math.min(phases.safetyMs, timeLimitMsOf(plan, system)) },
       aims: { ...alone.aims, drawnFrom, overtimeMs: 0 },
     };
   }
   return undefined;
+}
+
+function timeLimitMsOf(plan: Plan, system: ResolvedSystem): Ms {
+  const { failoverMs } = timingOf(system, plan.system.config);
+  return TIME_LIMIT.warmUpMs + Math.max(TIME_LIMIT.attemptsMinMs, Math.ceil(TIME_LIMIT.failovers * failoverMs[1]));
 }
 
 /** The swarm has the faults of the scenarios for coverage, and runs those of the module in every seed. */

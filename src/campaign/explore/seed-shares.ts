@@ -6,7 +6,7 @@ import type { SuiteEntry } from '../../suite/index.ts';
 /**
  * - `real`: a cluster takes seconds to start, so most runs have many scenarios in a row.
  * - `whole-runs`: a simulated default run costs as much as twenty swarm runs, so it gets few of the seeds.
- * - `single-scenarios`: one scenario costs about as much as a swarm run, so it gets more of them.
+ * - `single-scenarios`: one scenario costs about as much as two swarm runs, so it gets more of them.
  */
 export type SeedShares = 'real' | 'whole-runs' | 'single-scenarios';
 
