@@ -122,7 +122,9 @@ function printResults(): void {
     return cellsOf(`from ${first}`, ofRange);
   });
   printTable(['seeds', 'found', 'CPU seconds', 'found by the other build', 'ratio of CPU time'], [...ofRanges, cellsOf('all', rows)]);
-  console.log('\nTimes and ratios are geometric means. A search that only the other build has finished counts with its time until the limit.');
+  console.log(
+    '\nTimes and ratios are geometric means. A search that only the other build has finished counts with its time until the limit.',
+  );
   const lost = rows.filter(({ ofMisses }) => ofMisses?.outcome === 'found').map(({ bug, firstSeed }) => `${bug} from ${firstSeed}`);
   if (rival !== undefined) console.log(`Missed, but found by ${rival.checkout}: ${lost.join(', ') || 'none'}`);
 }

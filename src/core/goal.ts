@@ -32,7 +32,10 @@ export interface Goal {
   readonly place?: string;
 }
 
-type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy' | 'isShared' | 'isForOtherSeeds' | 'isPerRun'> & {
+type GoalText = Pick<
+  Goal,
+  'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy' | 'isShared' | 'isForOtherSeeds' | 'isPerRun'
+> & {
   readonly lack: string;
   readonly required?: boolean;
 };

@@ -10,7 +10,8 @@ const CLOSING_FAILOVERS = 6;
 /** The first seeds in the order of their cost. `plansOf`: the plan of each entry. */
 export function cheapFirst(seeds: readonly number[], plansOf: (seed: number) => readonly Expansion[]): number[] {
   // A seed whose plan cannot be drawn is reported by its run.
-  const costOf = (seed: number): number => (orUndefined(() => plansOf(seed)) ?? []).reduce((sum, expansion) => sum + estimateMessages(expansion), 0);
+  const costOf = (seed: number): number =>
+    (orUndefined(() => plansOf(seed)) ?? []).reduce((sum, expansion) => sum + estimateMessages(expansion), 0);
   const costs = seeds.slice(0, ORDERED_SEED_COUNT).map((seed) => ({ seed, cost: costOf(seed) }));
   return costs.sort((a, b) => a.cost - b.cost).map(({ seed }) => seed);
 }
