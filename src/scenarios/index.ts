@@ -76,7 +76,7 @@ export const registry: readonly Registration[] = [
   { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas', isDefault: fromEdition2 },
   // The failovers have a power cut of their own.
   { scenario: unsyncedAck, group: 'database', isDefault: ({ hasFailovers }) => !hasFailovers, wants: faultsOfUnsyncedAck },
-  { scenario: systemFaults, group: 'database', suits: 'own-faults', isDefault: notByDefault, wants: faultsOfSystem, isCostly: true },
+  { scenario: systemFaults, group: 'database', suits: 'own-faults', isDefault: notByDefault, wants: faultsOfSystem },
   // An overload would fail checks that rest on time. Snapshots would lower the throughput, which a gate may limit.
   { scenario: fullSpeed, group: 'database', isDefault: ({ testsStore }) => testsStore, snapshots: 'never', isCostly: true },
   { scenario: resetStorm, group: 'coverage', suits: 'services' },

@@ -65,7 +65,7 @@ export interface Registration extends Conditions {
   readonly isOnce?: true;
   /** The time limit of a run of this scenario alone, if it needs more repeats than others. */
   readonly aloneMs?: number;
-  /** It takes several times as long as most, so a search of single scenarios draws it less often. */
+  /** One attempt may cost as much as many others, so a search of single scenarios draws it less often, and does not repeat it. */
   readonly isCostly?: true;
   /** Many correct systems fail it, so `all` does not add its fault to the defaults. */
   readonly isOnRequest?: true;

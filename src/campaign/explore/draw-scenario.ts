@@ -28,14 +28,15 @@ export function withDrawnScenario(plan: Plan, system: ResolvedSystem, kept: Kept
     return {
       ...alone,
       load: { ...load, ratePerSecond: kept.load.ratePerSecond ?? Math.min(load.ratePerSecond || RATE_MAX, RATE_MAX) },
-      phases: { ...alone.phases, safetyMs: kept.phases.safetyMs ?? Math.min(phases.safetyMs, timeLimitMsOf(plan, system)) },
+      phases: { ...alone.phases, safetyMs: kept.phases.safetyMs ?? Math.min(phases.safetyMs, timeLimitMsOf(name, plan, system)) },
       aims: { ...alone.aims, drawnFrom, overtimeMs: 0 },
     };
   }
   return undefined;
 }
 
-function timeLimitMsOf(plan: Plan, system: ResolvedSystem): Ms {
+function timeLimitMsOf(name: string, plan: Plan, system: ResolvedSystem): Ms {
+  if (isCostly(name)) return TIME_LIMIT.warmUpMs;
   const { failoverMs } = timingOf(system, plan.system.config);
   return TIME_LIMIT.warmUpMs + Math.max(TIME_LIMIT.attemptsMinMs, Math.ceil(TIME_LIMIT.failovers * failoverMs[1]));
 }
@@ -48,8 +49,12 @@ function candidatesOf({ items }: Agenda): string[] {
 
 /** The scenario whose turn it is, and then those that stand in if it cannot run. */
 function orderOfSeed(names: readonly string[], seed: number): string[] {
-  const cheap = names.filter((name) => registrationOf(name)?.isCostly !== true);
+  const cheap = names.filter((name) => !isCostly(name));
   const turns = [...Array.from({ length: COSTLY_ROUNDS - 1 }, () => cheap).flat(), ...names];
   const due = turns[singleScenarioNumber(seed) % turns.length];
   return due === undefined ? [] : [due, ...drawOrder(cheap, seed, 'deep', 'scenario')];
+}
+
+function isCostly(name: string): boolean {
+  return registrationOf(name)?.isCostly === true;
 }
