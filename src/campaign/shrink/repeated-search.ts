@@ -13,7 +13,7 @@ export interface FailedRun {
 
 /** A plan that has failed, with one of its failed runs and the count of all its runs. */
 export interface Candidate<Run extends FailedRun> {
-  readonly plan: Plan;
+  plan: Plan;
   run: Run;
   fails: FailureRate;
 }
@@ -163,9 +163,10 @@ export class RepeatedSearch<Run extends FailedRun> {
 export async function runOnceMore<Run extends FailedRun>(
   candidate: Candidate<Run>,
   { runPlan, discard, progress }: Pick<RepeatedSearchOptions<Run>, 'runPlan' | 'discard' | 'progress'>,
+  wantedMax: number = CONFIRMING_RUNS - candidate.fails.of,
 ): Promise<boolean> {
   const { count, of } = candidate.fails;
-  const run = await runPlan(candidate.plan, CONFIRMING_RUNS - of);
+  const run = await runPlan(candidate.plan, wantedMax);
   if (run === 'not-run') return false;
   if (run !== 'missed' && run.isAside === true) {
     discard(run);

@@ -1,6 +1,8 @@
 /**
  * Looks for scenarios that repeat a failure on real processes. A scenario finds the leader itself and waits for what the nodes do, so it is
- * a more dependable test than faults at fixed times. A miss is answered with more repeats in each run, not with a smaller plan.
+ * a more dependable test than faults at fixed times. The search ends when a scenario has failed, and two further runs have failed too.
+ * So few runs would not reveal a test that misses now and then. Therefore a miss, and also a failure that came late in its run, is
+ * answered with more repeats in each run.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Ms, Plan } from '../../core/index.ts';
@@ -16,21 +18,18 @@ import {
 } from './repeated-search.ts';
 import { timelineOf } from './search.ts';
 
-export interface ScenarioSearchOptions<Run extends FailedRun>
-  extends Pick<RepeatedSearchOptions<Run>, 'runPlan' | 'discard' | 'progress' | 'now'> {
+export interface ScenarioSearchOptions<Run extends FailedRun> extends Pick<RepeatedSearchOptions<Run>, 'runPlan' | 'discard' | 'progress'> {
   /** The most likely one comes first. */
   readonly plans: readonly Plan[];
   /** No plan is lengthened beyond this time limit. Default: no bound. */
   readonly loadMaxMs?: Ms;
-  /** A plan that has always failed is not run again if that would end after this time. */
-  readonly countUntilMs: Ms;
-  /** Whether the failure came only in the later half of the run's repeats, so that the next run might miss it. */
+  /** Whether the failure came only after the first quarter of the run's repeats, so that the next run might miss it. */
   readonly isLate: (run: Run) => boolean;
-  /** Called in place of `progress` if the first run of a plan has not failed. */
-  readonly missed: () => void;
+  /** Called in place of `progress` if the first run of a plan has not failed. `best`: of the plans that have failed so far. */
+  readonly missed: (plan: Plan, best: Candidate<Run> | undefined) => void;
 }
 
-/** A plan is run at least this often, however long that takes. */
+/** A plan that has failed in so many runs, and missed in none, is the result. */
 const RUNS_MIN = 3;
 const LONGER_FACTOR = 3;
 /** So often a plan that fails only now and then is tried again with a longer time limit. */
@@ -46,7 +45,7 @@ export async function searchScenarios<Run extends FailedRun>(options: ScenarioSe
     best = await findDependable(failed, options);
     if (best === undefined && failed.length > 0) {
       best = failed.reduce(moreDependable);
-      await count(best, () => false, options.now(), options);
+      await countFailures(best, options);
     }
     return best;
   } finally {
@@ -66,20 +65,16 @@ async function findDependable<Run extends FailedRun>(
   for (let plan = queue.shift(); plan !== undefined; plan = queue.shift()) {
     const wanted = plan;
     if (failed.some((candidate) => isDeepStrictEqual(candidate.plan, wanted))) continue;
-    const fromMs = options.now();
     const run = await firstRun(plan, options);
-    if (run === 'missed') options.missed();
+    if (run === 'missed') options.missed(plan, failed.length === 0 ? undefined : failed.reduce(moreDependable));
     if (run === 'missed' || run === 'not-run') continue;
-    const isUsual = options.plans.includes(plan);
-    // If the violation ends the repeats, more of them cost a failing run nothing, and this run is also one of the longer plan.
-    const isLengthened = isUsual && timelineOf(run.history).lastFaultMs < EARLY_SHARE * plan.phases.safetyMs;
-    const candidate = { plan: isLengthened ? longer(plan, options) : plan, run, fails: { count: 1, of: 1 } };
+    const candidate = { plan, run, fails: { count: 1, of: 1 } };
     failed.push(candidate);
-    const isTooShort = (): boolean => missesOf(candidate) > 0 || (isUsual && !isLengthened && options.isLate(candidate.run));
-    await count(candidate, isTooShort, fromMs, options);
-    if (!isTooShort()) return candidate;
+    options.progress(candidate);
+    await confirm(candidate, options);
+    if (missesOf(candidate) === 0) return candidate;
     // After a miss, one short run may show that the next suspect suits the bug better.
-    if (failed.length <= RETRIES_MAX) queue.splice(Math.min(1, missesOf(candidate)), 0, longer(candidate.plan, options));
+    if (failed.length <= RETRIES_MAX) queue.splice(1, 0, longer(candidate.plan, options));
   }
   return undefined;
 }
@@ -97,24 +92,37 @@ async function firstRun<Run extends FailedRun>(
   return 'missed';
 }
 
-function longer(plan: Plan, { loadMaxMs = Number.POSITIVE_INFINITY }: { readonly loadMaxMs?: Ms }): Plan {
-  return withPhases(plan, { safetyMs: Math.min(LONGER_FACTOR * plan.phases.safetyMs, loadMaxMs) });
+/**
+ * Runs a plan until it misses, or is the result. A plan that is lengthened meanwhile keeps its count: the longer plan begins with the same
+ * repeats, so it would have failed in those runs too.
+ */
+async function confirm<Run extends FailedRun>(candidate: Candidate<Run>, options: ScenarioSearchOptions<Run>): Promise<void> {
+  // The result is the stored plan of the kept run, so that run must be one of the longer plan.
+  let ofShorterPlan: Run | undefined;
+  while (missesOf(candidate) === 0 && candidate.fails.of < CONFIRMING_RUNS) {
+    if (needsMoreRepeats(candidate, options)) {
+      candidate.plan = longer(candidate.plan, options);
+      ofShorterPlan = candidate.run;
+    }
+    const owedCount = Math.max(RUNS_MIN - candidate.fails.of, candidate.run === ofShorterPlan ? 1 : 0);
+    if (owedCount === 0 || !(await runOnceMore(candidate, options, owedCount))) return;
+  }
 }
 
-/** `fromMs`: when the last run began. */
-async function count<Run extends FailedRun>(
-  candidate: Candidate<Run>,
-  isRejected: () => boolean,
-  fromMs: Ms,
-  options: ScenarioSearchOptions<Run>,
-): Promise<void> {
-  const { now, countUntilMs, progress } = options;
-  progress(candidate);
-  let lastBeganMs = fromMs;
-  while (candidate.fails.of < CONFIRMING_RUNS && !isRejected()) {
-    const nextEndsMs = now() + (now() - lastBeganMs);
-    if (missesOf(candidate) === 0 && candidate.fails.of >= RUNS_MIN && nextEndsMs > countUntilMs) return;
-    lastBeganMs = now();
+function needsMoreRepeats<Run extends FailedRun>({ plan, run }: Candidate<Run>, options: ScenarioSearchOptions<Run>): boolean {
+  const { safetyMs } = plan.phases;
+  if (!options.plans.includes(plan) || longer(plan, options).phases.safetyMs <= safetyMs) return false;
+  // If the violation ends the repeats, more of them cost a failing run nothing.
+  return timelineOf(run.history).lastFaultMs < EARLY_SHARE * safetyMs || options.isLate(run);
+}
+
+/** Measures how often a plan fails that has missed before. */
+async function countFailures<Run extends FailedRun>(candidate: Candidate<Run>, options: ScenarioSearchOptions<Run>): Promise<void> {
+  while (candidate.fails.of < CONFIRMING_RUNS) {
     if (!(await runOnceMore(candidate, options))) return;
   }
+}
+
+function longer(plan: Plan, { loadMaxMs = Number.POSITIVE_INFINITY }: { readonly loadMaxMs?: Ms }): Plan {
+  return withPhases(plan, { safetyMs: Math.min(LONGER_FACTOR * plan.phases.safetyMs, loadMaxMs) });
 }

@@ -45,8 +45,8 @@ const WATCH_MS = 100;
 /** So many scenarios are tried alone, and at most so many together. */
 const SUSPECTS_MAX = 4;
 const TOGETHER_MAX = 3;
-/** A scenario that always fails is counted until shrinking has taken this many times as long as the run. */
-const COUNTING_FACTOR = 3;
+/** A failure within this share of a run's repeats shows that the run has repeats to spare. */
+const PROMPT_SHARE = 0.25;
 /** So often the time limit of a scenario is halved if its run is larger than the given one. */
 const HALVINGS_MAX = 3;
 /** The violation may come later in another run than in one that it stopped. */
@@ -59,7 +59,6 @@ export async function shrinkRealRun(options: ShrinkRunOptions): Promise<ShrinkRe
 
 async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promise<ShrinkResult> {
   const { recorded, root, now, interrupted, progress, systems = builtInSystems, environment = {} } = options;
-  const beganAtMs = now();
   requireEnvironment(options.plan, environment);
   const original = resolvePlan(options.plan, systems);
   const { system } = original;
@@ -94,9 +93,16 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   const before = sizeOfCandidate(start);
   const limit = limitOf(before, stored, run.history);
   const isLarger = (each: Candidate<StoredFailure>): boolean => each.run !== run && exceeds(limit, sizeOfCandidate(each), each.plan);
-  const report = (candidate: Candidate<StoredFailure>): void => {
+  const report = (candidate: Candidate<StoredFailure>, missed?: Plan): void => {
     const shown = isLarger(candidate) ? given : candidate;
-    progress?.({ trials: trials.count, elapsedMs: trials.elapsedMs, size: sizeOfCandidate(shown), fails: shown.fails });
+    progress?.({
+      trials: trials.count,
+      elapsedMs: trials.elapsedMs,
+      size: sizeOfCandidate(shown),
+      fails: shown.fails,
+      endsStep: true,
+      ...defined({ scenarios: shown.plan.aims?.turns, missedScenarios: missed?.aims?.turns }),
+    });
   };
   // The given run is the result if no smaller one fails.
   const discard = (each: StoredFailure): void => (each === run ? undefined : trials.remove(each));
@@ -104,15 +110,13 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   report(start);
 
   const plans = scenarioPlans(withRoleInMajorityPhase(led), evidenceIn(first.verdict, classes), system, limit.loadMs);
-  const countUntilMs = beganAtMs + COUNTING_FACTOR * first.verdict.durationMs;
   const search = (among: readonly Plan[], loadMaxMs: number): Promise<Candidate<StoredFailure> | undefined> =>
     searchScenarios({
       ...common,
-      missed: () => report(start),
+      missed: (plan, best) => report(best ?? start, plan),
       plans: among,
       loadMaxMs,
-      countUntilMs,
-      isLate: ({ verdict }) => isLate(classes, verdict),
+      isLate: ({ verdict }) => isLate(allClassesOf(first.verdict), verdict),
     });
   let ofScenarios = await search(plans, limit.loadMs);
   // Repeats of one scenario may add up to more faults or operations than the whole run had.
@@ -186,8 +190,8 @@ function isLate(classes: readonly FailureClass[], { results, scenarios = [], onl
   const isDated = ({ checker }: FailureClass): boolean => checker !== 'liveness' || repeats.some(({ didNotRecover }) => didNotRecover);
   const timesMs = classes.filter(isDated).flatMap((failure) => findingsInClass(failure, results).flatMap(({ when }) => when?.fromMs ?? []));
   const startsMs = repeats.flatMap(({ spans }) => spans.map(({ fromMs }) => fromMs)).sort((a, b) => a - b);
-  const laterHalfMs = startsMs[Math.ceil(startsMs.length / 2)];
-  return laterHalfMs !== undefined && timesMs.length > 0 && timesMs.every((atMs) => atMs >= laterHalfMs);
+  const lateFromMs = startsMs[Math.max(1, Math.floor(PROMPT_SHARE * startsMs.length))];
+  return lateFromMs !== undefined && timesMs.length > 0 && timesMs.every((atMs) => atMs >= lateFromMs);
 }
 
 function electionsOf({ dir }: StoredFailure, plan: Plan, system: ResolvedSystem): Election[] {

@@ -1,5 +1,14 @@
 /** What shrinking takes and returns, in simulation and on real processes. */
-import { badInput, FaultlineError, type Ms, type Plan, planNameLengthMax, type RunVerdict, type Systems } from '../../core/index.ts';
+import {
+  badInput,
+  FaultlineError,
+  type Ms,
+  type Plan,
+  planNameLengthMax,
+  type RunVerdict,
+  type ScenarioTurn,
+  type Systems,
+} from '../../core/index.ts';
 import { type Expansion, type JobLimit, type NodeEnvironment, resolvePlan } from '../../run/index.ts';
 import type { PlanSize, SearchEnd } from './search.ts';
 
@@ -33,6 +42,11 @@ export interface ShrinkProgress {
   /** The size of the smallest plan so far, counted like `before` and `after`. */
   readonly size: PlanSize;
   readonly fails?: FailureRate;
+  /** On real processes: the scenarios to which that plan was reduced, and those of a trial that has just missed the failure. */
+  readonly scenarios?: readonly ScenarioTurn[];
+  readonly missedScenarios?: readonly ScenarioTurn[];
+  /** On real processes each trial is a step. In simulation, a step is all trials of one reduction, if it has made the plan smaller. */
+  readonly endsStep?: true;
 }
 
 export interface ShrunkRun {

@@ -1,4 +1,5 @@
 import { relative } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import {
   FaultlineError,
   type Finding,
@@ -77,7 +78,15 @@ import {
   timelineOf,
 } from './search.ts';
 import { shrinkRealRun } from './shrink-real-run.ts';
-import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions, type ShrunkRun, shrunkName } from './shrink-result.ts';
+import {
+  noViolation,
+  resolvable,
+  type ShrinkProgress,
+  type ShrinkResult,
+  type ShrinkRunOptions,
+  type ShrunkRun,
+  shrunkName,
+} from './shrink-result.ts';
 import { isSound } from './soundness.ts';
 import { describeRun, describeShrink, describeSize, electionsIn, explainStored } from './story.ts';
 import { evidenceIn, scenariosBehind } from './suspects.ts';
@@ -110,16 +119,26 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   const givenSize = asGiven && measurePlanSize(asGiven.plan, asGiven.history, asGiven.finding);
   // The way to a smaller plan may lead over a larger one.
   const shown = (size: PlanSize): PlanSize => (givenSize !== undefined && hasMore(size, givenSize) ? givenSize : size);
+  let latest: ShrinkProgress | undefined;
+  let sizeAfterStep = givenSize;
+  const endStep = (): void => {
+    if (latest === undefined || isDeepStrictEqual(latest.size, sizeAfterStep)) return;
+    sizeAfterStep = latest.size;
+    progress?.({ ...latest, endsStep: true });
+  };
   const searchOptions = (share: number): SearchOptions => ({
     oracle: oracleFor(original.plan, failure, systems),
     budgetMs: share * budgetMs - (now() - beganAtMs),
     now,
     interrupted,
-    progress: ({ trials, plan, trial }) =>
-      progress?.({ trials: earlierTrials + trials, elapsedMs: now() - beganAtMs, size: shown(sizeOfTrial(plan, trial)) }),
+    progress({ trials, plan, trial }) {
+      latest = { trials: earlierTrials + trials, elapsedMs: now() - beganAtMs, size: shown(sizeOfTrial(plan, trial)) };
+      progress?.(latest);
+    },
   });
   const { runs, trials } = await withFewerScenarios(original, failure, systems, searchOptions(SCENARIOS_SHARE));
   earlierTrials = trials;
+  endStep();
   const start = await chooseStart(runs, failure, systems);
   if (start === undefined) return { notReproduced: describeMiss(original.plan, failure, original.verdict) };
 
@@ -151,6 +170,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
     trial: start.run,
     scriptOf: (history, of) => extractClientScript(history, of, system),
     settings: drawnSettings(system),
+    reduced: endStep,
   });
   const regression = await regressionPlanOf(shrunk.plan, expansion, failure, systems);
   return keepIfSmaller(regression, { end: shrunk.end, trials: trials + shrunk.trials });
@@ -319,6 +339,8 @@ interface ShrinkPlanOptions extends SearchOptions {
   readonly scriptOf: ScriptOf;
   /** Settings of the system that the search may change: see `drawnSettings`. */
   readonly settings: readonly JsonObject[];
+  /** Called after each reduction. */
+  readonly reduced?: () => void;
 }
 
 interface ShrunkPlan {
@@ -351,7 +373,10 @@ export async function shrinkPlan(options: ShrinkPlanOptions): Promise<ShrunkPlan
   ];
   for (let round = 1; round <= ROUNDS_MAX && !search.stopped; round += 1) {
     const before = search.best;
-    for (const reduce of reductions) await reduce(search);
+    for (const reduce of reductions) {
+      await reduce(search);
+      options.reduced?.();
+    }
     if (search.best === before) break;
   }
   return { plan: search.best, trials: search.trials, end: search.end };

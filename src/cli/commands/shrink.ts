@@ -3,7 +3,16 @@ import { join, relative } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { Command } from 'commander';
 import { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from '../../campaign/index.ts';
-import { type CampaignSummary, exitCodes, type Plan, type RunVerdict, type Systems, worldNamed } from '../../core/index.ts';
+import {
+  type CampaignSummary,
+  exitCodes,
+  type Plan,
+  type RunVerdict,
+  type ScenarioTurn,
+  type Systems,
+  worldNamed,
+} from '../../core/index.ts';
+import { readable } from '../../report/index.ts';
 import { jobLimitOf } from '../../run/index.ts';
 import { openRun } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
@@ -43,7 +52,8 @@ is a new run with plan, history and report. Ctrl-C ends the search and keeps the
 
 In simulation it also removes operations and nodes, and may change the seed and the settings of the system. The result is run twice, to prove
 that it can be reproduced. On real processes each smaller plan is run several times, and the result says in how many runs it fails.
-A scenario that fails alone is kept whole there, because it finds the leader anew in each run.
+A scenario that fails alone is kept whole there, because it finds the leader anew in each run. If it fails in two further runs too, the
+search ends.
 
 Exit codes: 0 a plan that still fails, 2 the failure could not be reproduced, 254 no such run or no violation, 255 broken harness.`,
     )
@@ -100,22 +110,34 @@ function reportNotReproduced(message: string, reporters: ReturnType<typeof parse
   return summary.exitCode;
 }
 
-/** Outside a terminal, the first trial is printed, and then a line at this interval. */
+/** Each step leaves a line. Outside a terminal, so does the first trial, and a long step at this interval. */
 const PLAIN_PROGRESS_MS = 5000;
 
 function showOn(progress: Progress): (state: ShrinkProgress) => void {
   let printedAtMs = Number.NEGATIVE_INFINITY;
+  let printed = '';
   return (state) => {
-    if (progress.isTerminal) return progress.show(() => progressLine(state));
-    if (state.elapsedMs - printedAtMs < PLAIN_PROGRESS_MS) return;
+    const line = progressLine(state);
+    const isDue = !progress.isTerminal && state.elapsedMs - printedAtMs >= PLAIN_PROGRESS_MS;
+    const stays = state.endsStep === true || isDue;
+    if (progress.isTerminal) progress.show(() => (stays ? undefined : line));
+    if (!stays || line === printed) return;
     printedAtMs = state.elapsedMs;
-    progress.print(progressLine(state));
+    printed = line;
+    progress.print(line);
   };
 }
 
-function progressLine({ elapsedMs, trials, size, fails }: ShrinkProgress): string {
+function progressLine({ elapsedMs, trials, size, fails, scenarios, missedScenarios }: ShrinkProgress): string {
+  const missed = missedScenarios === undefined ? '' : `${nameScenarios(missedScenarios)} did not repeat the failure; still `;
+  const kept = scenarios === undefined ? '' : `${nameScenarios(scenarios)}, with `;
   const rate = fails === undefined ? '' : `; ${describeRate(fails)}`;
-  return `${(elapsedMs / 1000).toFixed(0)} s, ${trials} ${trials === 1 ? 'trial' : 'trials'}: ${describeSize(size)}${rate}`;
+  return `${(elapsedMs / 1000).toFixed(0)} s, ${trials} ${trials === 1 ? 'trial' : 'trials'}: ${missed}${kept}${describeSize(size)}${rate}`;
+}
+
+function nameScenarios(turns: readonly ScenarioTurn[]): string {
+  const names = turns.map(({ name, place }) => readable(place === undefined ? name : `${name} at ${place}`));
+  return `${turns.length === 1 ? 'scenario' : 'scenarios'} ${names.join(', ')}`;
 }
 
 function describeRate({ count, of }: FailureRate): string {
