@@ -37,7 +37,7 @@ export {
   writeBaseline,
 } from './gate/index.ts';
 export { mergeCampaigns } from './merge.ts';
-export { listRuns, type PlannedRun } from './planned-runs.ts';
+export { listRuns, type PlannedRun, type RunPosition } from './planned-runs.ts';
 export { type CampaignObserver, runCampaign } from './run-campaign.ts';
 export { schedule } from './schedule.ts';
 export { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from './shrink/index.ts';

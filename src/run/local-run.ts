@@ -49,6 +49,7 @@ import { findingShape, type NodeEnvironment, Secrets } from '../secrets/index.ts
 import { createRun, type RunWriter } from '../store/index.ts';
 import { attach, attachedGoals, seesCrashes } from './attached-run.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
+import { checkCrashes } from './checks/crash-check.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
 import { isLivenessFinding, starvationOf, wasStarvedDuring } from './checks/starvation.ts';
@@ -343,6 +344,9 @@ class LocalRun {
       violationFound: () => this.#findings > 0,
       wasStarved: (span) => wasStarvedDuring(span, { stalls: this.#stalls, cpuWaits: this.#cpuWaits }),
       endsOnViolation,
+      crashed: (crash) => {
+        for (const finding of checkCrashes([crash], [], record.history).findings) this.#show('crashes', finding);
+      },
       acceptsFailure: record.acceptsFailure.bind(record),
       stoppedLists: record.stoppedLists.bind(record),
       hold: (release) => {

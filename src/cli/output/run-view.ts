@@ -3,8 +3,7 @@ import { hasGroup } from '../../agenda/index.ts';
 import type { CampaignObserver, ExploreStrategy, LeftBehind } from '../../campaign/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
 import type { Ms, Plan } from '../../core/index.ts';
-import { defined, getOrInsert, worldNamed } from '../../core/index.ts';
-import { describeFinding } from '../../findings/index.ts';
+import { defined, worldNamed } from '../../core/index.ts';
 import {
   formatRunDetails,
   formatRunLine,
@@ -18,6 +17,7 @@ import {
   type TerminalOptions,
 } from '../../report/index.ts';
 import { type HeldNodes, type RunProgress, recordedEpochName, summarize } from '../../run/index.ts';
+import { FindingLines } from './finding-lines.ts';
 import { canFold, escapeForLog, folded, withRelativeDir } from './job-log.ts';
 import type { Progress } from './progress.ts';
 import { ScenarioLines } from './scenario-lines.ts';
@@ -40,6 +40,8 @@ export interface RunViewOptions {
   readonly budgetMs?: Ms | undefined;
   /** Whether `--stop-on-violation` could have been given, and was not. */
   readonly advisesStop?: boolean;
+  /** The names of the entries that expect a violation. */
+  readonly controls?: ReadonlySet<string>;
   /** The planned runs, so that the lines of scenarios can be aligned. */
   readonly plans?: readonly Plan[];
 }
@@ -53,17 +55,14 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
     plans.map(({ name, seed, aims }) => ({ plan: name, seed, ...defined({ onlyScenario: aims?.only }) })),
   );
   const isTestCase = ({ aims }: Plan): boolean => options.isSummarized && aims?.only !== undefined;
-  /** Nothing is printed between the lines of a list of scenarios. */
+  /** Only findings are printed between the lines of a list of scenarios. */
   const isQuiet = (plan: Plan): boolean => isTestCase(plan) && plans.length > 1 && options.verbose !== true;
   const setupOf = (plan: Plan, strategy?: ExploreStrategy): string => describeSetup(plan, options.verbose === true ? strategy : undefined);
   const openedAt = Date.now();
   /** The runs that go on, by their number. */
   const running = new Map<number, () => RunProgress | undefined>();
-  /** The rules of the findings so far, by the number of their run. */
-  const foundRules = new Map<number, Set<string>>();
   let total: number | undefined;
   let failureCount = 0;
-  let isStopAdviceOwed = options.advisesStop === true;
   let lastTick = { at: Date.now(), ok: 0 };
   let okPerSecond = 0;
   let startedAt = Date.now();
@@ -75,6 +74,12 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   };
   const hasOwnScenarios = plans.length === 1 && budgetMs === undefined && plans[0]?.aims?.only === undefined;
   const scenarioLines = hasOwnScenarios ? new ScenarioLines(printLine) : undefined;
+  const findingLines = new FindingLines(progress.print, {
+    needsName: ({ plan }) => isParallel || isQuiet(plan),
+    isListed: ({ plan }) => isQuiet(plan),
+    controls: options.controls ?? new Set(),
+    advisesStop: options.advisesStop === true,
+  });
   progress.show(isParallel || budgetMs !== undefined ? lineOfCampaign : lineOfRun);
 
   function lineOfCampaign(lineStyle: TerminalOptions): string {
@@ -126,31 +131,25 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         if (worldNamed(plan.world).realProcesses || !canFold()) progress.print(`${which}${setupOf(plan, strategy)}`);
         if (dir !== undefined && (progress.isTerminal || count === 1)) progress.print(`  ${relative('', dir)}`);
       },
-      found({ plan, number }, checker, finding) {
-        if (isQuiet(plan)) return;
-        const found = `${isParallel ? `${plan.name} seed ${plan.seed}: ` : ''}found by ${checker}`;
-        const rules = getOrInsert(foundRules, number, () => new Set());
-        const rule = `${checker} ${finding.rule}`;
-        if (rules.has(rule)) return;
-        // The details follow when the run has ended. Until then a terminal shows a finding of each rule, and a log only that there is one.
-        if (progress.isTerminal) progress.print(`${found}: ${readable(describeFinding(finding))}`);
-        else if (rules.size === 0) progress.print(`${found}: a violation; the details follow when the run has ended`);
-        if (isStopAdviceOwed) progress.print('the run goes on; --stop-on-violation ends a run at its first finding');
-        isStopAdviceOwed = false;
-        rules.add(rule);
-      },
+      found: (run, checker, finding) => findingLines.found(run, checker, finding),
       running({ number }, state) {
         running.set(number, state);
         scenarioLines?.follow(() => state()?.endedScenarios);
       },
-      leftFuseDisks: ({ plan }, why) =>
-        progress.print(`${plan.name} seed ${plan.seed} starts again on plain disks, because ${readable(why)}`),
-      starved({ plan, number }, _, how) {
+      leftFuseDisks(run, why) {
+        findingLines.close(run, false);
+        progress.print(`${run.plan.name} seed ${run.plan.seed} starts again on plain disks, because ${readable(why)}`);
+      },
+      starved(run, _, how) {
+        const { plan, number } = run;
         running.delete(number);
+        findingLines.close(run, false);
         progress.print(`${plan.name} seed ${plan.seed} was starved, and will be repeated alone: ${how}`);
       },
-      ended({ plan, strategy, number }, verdict) {
+      ended(run, verdict) {
+        const { plan, strategy, number } = run;
         running.delete(number);
+        findingLines.close(run, verdict.outcome === 'violation');
         if (verdict.outcome !== 'pass' && verdict.expected !== true) failureCount += 1;
         const setup = setupOf(plan, strategy);
         progress.clear();

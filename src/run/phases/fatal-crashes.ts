@@ -2,10 +2,12 @@
  * The crashes after which a run need not wait any longer. Such a crash is a finding that the plan does not accept, and its node stays down
  * until the heal. So the run cannot pass, whatever it skips.
  */
-import type { Cluster, NodeDeath } from '../../cluster/index.ts';
+import type { Cluster } from '../../cluster/index.ts';
 import { hasDefault, type NodeId, type Plan } from '../../core/index.ts';
+import type { Crash } from '../checks/crash-check.ts';
 
 export class FatalCrashes {
+  first: Crash | undefined;
   readonly #plan: Plan;
   readonly #cluster: Pick<Cluster, 'boot' | 'state' | 'lost'>;
   /** For each node that has crashed: the last boot in which it did. */
@@ -16,12 +18,10 @@ export class FatalCrashes {
     this.#cluster = cluster;
   }
 
-  get hasAny(): boolean {
-    return this.#boots.size > 0;
-  }
-
-  add({ node, boot }: NodeDeath): void {
-    if (hasDefault(this.#plan, 'stop-after-crashes')) this.#boots.set(node, boot);
+  add(crash: Crash): void {
+    if (!hasDefault(this.#plan, 'stop-after-crashes')) return;
+    this.first ??= crash;
+    this.#boots.set(crash.node, crash.boot);
   }
 
   /** Whether one of these nodes is down after a crash, and each other one is too, or can never start again. */

@@ -36,6 +36,7 @@ import {
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import { createNemesis, type DecisionLog, type EarlyEnd, type Nemesis } from '../../nemesis/index.ts';
+import type { Crash } from '../checks/crash-check.ts';
 import { reachOfCrash } from '../checks/crash-reach.ts';
 import type { ClientProgram } from '../client-program/client-program.ts';
 import { UnsentRequests } from '../client-program/unsent-requests.ts';
@@ -91,6 +92,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly wasStarved?: (span: Span) => boolean;
   /** Whether a crash that fails the run ends the load. */
   readonly endsOnViolation?: boolean | undefined;
+  /** Receives the first such crash, perhaps more than once. */
+  readonly crashed?: (crash: Crash) => void;
   /** See `LocalRunOptions`. */
   readonly adviceOnPowerCuts?: string | undefined;
   /** For `FinalChecks` and `KnownHangs`. */
@@ -334,10 +337,11 @@ class Phases implements RunPhases {
   }
 
   /** Decides at an event of the history, where a replay can end the load again. */
-  #stopAfterCrashes({ index }: HistoryEvent): void {
-    const { plan, cluster, endsOnViolation } = this.#options;
+  #stopAfterCrashes({ index, f }: HistoryEvent): void {
+    const { plan, cluster, endsOnViolation, crashed } = this.#options;
     const { fatalCrashes } = this.#watch;
-    if (!fatalCrashes.hasAny || this.#recovery.isProbing) return;
+    if (fatalCrashes.first === undefined || this.#recovery.isProbing) return;
+    if (f === 'node-died' && !this.#mayBeExcused()) crashed?.(fatalCrashes.first);
     if (endsOnViolation === true && !this.#mayBeExcused()) this.endLoad({ event: index, reason: stoppedOnViolation });
     if (fatalCrashes.haveEndedAll(plan.system.nodes)) cluster.clock.timer(0, () => this.#stopWaitingForCrashed());
   }

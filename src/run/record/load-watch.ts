@@ -26,7 +26,7 @@ export interface LoadWatchOptions {
   /** The run's folder. Without one, no limit applies. */
   readonly dir: string | undefined;
   readonly checkEarly: RunCheckers['checkEarly'];
-  /** Receives the first finding of the early checks. Without it and `endsOnViolation`, there are no such checks. */
+  /** Receives the first finding of the early checks, unless it may be a known one. Without it and `endsOnViolation`, there are no such checks. */
   readonly found?: ((checker: string, finding: Finding) => void) | undefined;
   readonly endsOnViolation?: boolean | undefined;
   readonly endLoad: (end: LoadEnd) => void;
@@ -38,6 +38,8 @@ export const stoppedOnViolation = 'a violation was found, and --stop-on-violatio
 
 export class LoadWatch {
   readonly #options: LoadWatchOptions;
+  /** The load of a plan with known findings goes on, as it does after such a finding. */
+  readonly #endsOnFinding: boolean;
   #checksEarly: boolean;
   /** Undefined outside the load, and once it was told to end. */
   #loadFromMs: Ms | undefined;
@@ -47,9 +49,9 @@ export class LoadWatch {
     const { plan, found, endsOnViolation = false } = options;
     this.#options = options;
     // A run without faults may be a measurement of latency, which the checks would disturb.
-    const isWanted = endsOnViolation || (found !== undefined && possibleFaults(plan).length > 0);
-    // Whether a finding is known may depend on the final reads, which tell a lost write from a stale read.
-    this.#checksEarly = isWanted && plan.known === undefined;
+    const isShown = found !== undefined && possibleFaults(plan).length > 0;
+    this.#endsOnFinding = endsOnViolation && plan.known === undefined;
+    this.#checksEarly = isShown || this.#endsOnFinding;
   }
 
   event({ index, time, type, f, process, value }: HistoryEvent): void {
@@ -71,12 +73,14 @@ export class LoadWatch {
   }
 
   #findViolation(): string | undefined {
-    const { checkEarly, found, endsOnViolation } = this.#options;
+    const { plan, checkEarly, found } = this.#options;
     const early = this.#checksEarly ? checkEarly() : undefined;
     if (early === undefined) return undefined;
     this.#checksEarly = false;
-    found?.(early.checker, early.finding);
-    return endsOnViolation === true ? stoppedOnViolation : undefined;
+    // Which finding of this checker it is may depend on the final reads, which tell a lost write from a stale read.
+    const mayBeKnown = plan.known?.some(({ checker = early.checker }) => checker === early.checker) === true;
+    if (!mayBeKnown) found?.(early.checker, early.finding);
+    return this.#endsOnFinding ? stoppedOnViolation : undefined;
   }
 
   #findLimit(loadMs: Ms): string | undefined {

@@ -71,6 +71,20 @@ describe('--stop-on-violation', () => {
   });
 });
 
+describe('a wrong answer during a long run with known findings', () => {
+  const runWith = (known: string) => run('known', `timeLimit: 121s, rate: 10, known: [{ ${known}, reason: filed }], ${staleRead}`);
+
+  it('is printed at once if they are of another checker', async () => {
+    const { code, stderr } = await runWith('checker: crashes');
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/^found by linearizability: Stale read/m)]);
+  });
+
+  it('is not printed if it may be one of them', async () => {
+    const { code, stderr } = await runWith('rule: not-linearizable');
+    expect([code, stderr]).toEqual([0, expect.not.stringContaining('found by')]);
+  });
+});
+
 describe('a limit', () => {
   it('of the disk ends the load, and the run stays inconclusive when it is checked again or replayed', async () => {
     const { code, stdout, dir, verdict } = await run('disk', 'timeLimit: 10m, limits: { diskMiB: 1, minOkDuringFaults: 1 }');

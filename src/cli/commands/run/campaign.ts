@@ -48,7 +48,8 @@ export async function runPlanned(
   const output = new CampaignOutput({ kind: 'run', ...planned }, flags, reporters);
   return await withProgress(async (progress) => {
     const isParallel = jobs !== undefined;
-    const advisesStop = flags.stopOnViolation === false && planned.gated.every(({ expect }) => expect === undefined);
+    const controls = new Set(planned.gated.flatMap(({ name, expect }) => (expect === undefined ? [] : [name])));
+    const advisesStop = flags.stopOnViolation === false && controls.size === 0;
     const view = createRunView(progress, {
       verdicts: people,
       verbose: flags.verbose,
@@ -57,6 +58,7 @@ export async function runPlanned(
       budgetMs,
       plans,
       advisesStop,
+      controls,
     });
     const result = await runCampaign({
       runs: listRuns(planned.runs, more),
@@ -76,7 +78,7 @@ export async function runPlanned(
         if (last !== undefined) ended?.(last);
       },
       signal: progress.signal,
-      observer: recordingViolations(view.observer, planned),
+      observer: recordingViolations(view.observer, controls),
     });
     if ((jobs ?? budgetMs) !== undefined) pointLatestAtWorst(flags.results, result.summary.runs);
     progress.clear();
@@ -118,8 +120,7 @@ function saveBaselines({ newBaselines }: PlannedCampaign, { outcome, runs }: Cam
 }
 
 /** Records a violation as soon as it is certain, unless the suite expects it. */
-function recordingViolations(observer: CampaignObserver, { gated }: PlannedCampaign): CampaignObserver {
-  const controls = new Set(gated.flatMap(({ name, expect }) => (expect === undefined ? [] : [name])));
+function recordingViolations(observer: CampaignObserver, controls: ReadonlySet<string>): CampaignObserver {
   return {
     ...observer,
     found(run, ...finding) {
