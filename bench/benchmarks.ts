@@ -47,6 +47,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   reported: { runner: 'tsx', file: 'reported.ts', measures: 'the reported bugs of npm packages that are found' },
   router: { runner: 'node', file: 'router.mjs', measures: 'the router of Maelstrom messages' },
   sharding: { runner: 'zx', file: 'sharding.mjs', measures: 'the sharded Raft store', nodeOptions: LARGE_YOUNG_HEAP },
+  shrink: { runner: 'tsx', file: 'shrink.ts', measures: 'the time of `shrink` on real processes, and how often its plans fail' },
   sim: { runner: 'zx', file: 'sim.mjs', measures: 'the speed of the simulation on one core', nodeOptions: LARGE_YOUNG_HEAP },
   steps: { runner: 'tsx', file: 'steps.ts', measures: 'the request rate of an action with several steps' },
 };

@@ -48,6 +48,11 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     prints: /caught in [01] of 1/,
     mayMissBug: true,
   },
+  shrink: {
+    args: ['--only=stale-read', '--repeat=1'],
+    prints: /\| stale-read \| this \| \d+ s \| \d+ s \| [\d.]+ \| [01] of 1 \|.*[\d.]+ times as long/s,
+    mayMissBug: true,
+  },
   steps: { args: ['--time-limit=500ms', '--rounds=1'], prints: /median ratio \d+\.\d\d/ },
   calls: { args: ['--seconds=0.5', '--rounds=1'], prints: /median ratio \d+\.\d\d.*5 s: recording holds -?[\d.]+ MB/s },
   gate: {
