@@ -94,6 +94,10 @@ it('keeps a scenario at its place if that fails alone', async () => {
   const [after = [], before = []] = [...stdout.matchAll(/(\d+) operations, (\d+) fault/g)].map((counts) => counts.slice(1).map(Number));
   expect(after.map((count, i) => count <= (before[i] ?? 0))).toEqual([true, true]);
   expect(stdout).toMatch(/fails in (\d+) of \1 runs/);
+  const [, trialCount] = /, in (\d+) trials?:/.exec(stdout) ?? [];
+  const steps = [...stderr.matchAll(/^\d+ s, (\d+) trials?: /gm)].map(([, count]) => Number(count));
+  expect(new Set(steps).size).toBe(Number(trialCount) + 1);
+  expect(stderr).toMatch(/ trials: scenario reboot at kill, with 1 node, .*; fails in (\d+) of \1\n$/);
   const { aims } = JSON.parse(readFileSync(at('alone', 'latest', 'plan.json'), 'utf8'));
   expect(aims.turns).toEqual([{ name: 'reboot', place: 'kill' }]);
   expect((await runBuilt(folder.path, 'run', 'alone/latest/plan.json', '--results', 'alone')).code).toBe(1);

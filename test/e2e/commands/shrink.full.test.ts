@@ -55,8 +55,11 @@ it('returns the smallest plan so far when it is interrupted', async () => {
 
 it('shrinks a default run to a part of one scenario, tells its elections, and passes without the bug', async () => {
   expect((await runCli(folder.path, 'run', '--bug', 'answer-by-index', '--world', 'simulated', '--seed', '11')).code).toBe(1);
-  const { code, stdout } = await runCli(folder.path, 'shrink', 'results/latest', '--budget', '1h');
+  const { code, stdout, stderr } = await runCli(folder.path, 'shrink', 'results/latest', '--budget', '1h');
   expect(code).toBe(0);
+  // The last step has the size of the result.
+  const [size] = stdout.split(':');
+  expect(stderr.trimEnd().split('\n').at(-1)).toMatch(new RegExp(`^\\d+ s, \\d+ trials: ${size}$`));
   expect(stdout.match(/^ {2}Scenario [a-z-]+: /gm)).toHaveLength(1);
   expect(stdout.match(/ n\d becomes the leader of term \d+$/gm)?.length).toBeGreaterThan(1);
   const plan: Plan = JSON.parse(readFileSync(join(folder.path, 'results', 'latest', 'plan.json'), 'utf8'));
