@@ -54,7 +54,8 @@ export async function runPlanned(
   const output = new CampaignOutput({ kind: 'run', ...planned }, flags, reporters);
   return await withProgress(async (progress) => {
     const isParallel = jobs !== undefined;
-    const advisesStop = flags.stopOnViolation === false && planned.gated.every(({ expect }) => expect === undefined);
+    const controls = new Set(planned.gated.flatMap(({ name, expect }) => (expect === undefined ? [] : [name])));
+    const advisesStop = flags.stopOnViolation === false && controls.size === 0;
     const view = createRunView(progress, {
       verdicts: people,
       verbose: flags.verbose,
@@ -63,6 +64,7 @@ export async function runPlanned(
       budgetMs,
       plans,
       advisesStop,
+      controls,
     });
     const result = await runCampaign({
       runs: listRuns(planned.runs, more),
@@ -82,7 +84,7 @@ export async function runPlanned(
         if (last !== undefined) ended?.(last);
       },
       signal: progress.signal,
-      observer: recordingViolations(view.observer, planned),
+      observer: recordingViolations(view.observer, controls),
     });
     if ((jobs ?? budgetMs) !== undefined) pointLatestAtWorst(flags.results, result.summary.runs);
     progress.clear();
@@ -127,8 +129,7 @@ function saveBaselines({ newBaselines }: PlannedCampaign, { outcome, runs }: Cam
 }
 
 /** Records a violation as soon as it is certain, unless the suite expects it. */
-function recordingViolations(observer: CampaignObserver, { gated }: PlannedCampaign): CampaignObserver {
-  const controls = new Set(gated.flatMap(({ name, expect }) => (expect === undefined ? [] : [name])));
+function recordingViolations(observer: CampaignObserver, controls: ReadonlySet<string>): CampaignObserver {
   return {
     ...observer,
     found(run, ...finding) {
