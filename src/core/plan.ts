@@ -97,6 +97,8 @@ export interface AimsPlan extends EarlierAims {
   readonly faultsWithPurpose?: readonly string[];
   /** The run repeats this scenario, and has no other faults. */
   readonly only?: ScenarioSelection;
+  /** The warm-up and the repeats of `only` end when the record has enough evidence, which may be before the time limit. */
+  readonly endsAtEvidence?: true;
   /** What `shrink` has kept of a run: each repeat has these scenarios in this order. The last one is that of `only`. */
   readonly turns?: readonly ScenarioTurn[];
   /** For how long faults may be added after the time limit. 0 if the user's time limit is short: goals are then not required. */

@@ -234,6 +234,12 @@ export class ScenarioCase {
     return { lack: 'it applies to no service or link here', advice: `\`faultline list ${this.scenario.name}\` describes it` };
   }
 
+  /** How many attempts at this place were triggered, and have seen their situation. */
+  countSituationsAt(place: ScenarioPlace): number {
+    const attempts = this.attempts.filter(({ places }) => places.includes(nameOfPlace(place)));
+    return attempts.filter((attempt) => attempt.result?.returned === true && this.#lackIn(attempt) === undefined).length;
+  }
+
   /** How it has gone so far, at all places together. Undefined unless it has attempts, and all of them had ended by this time. */
   resultUntil(untilMs: Ms): ScenarioResult | undefined {
     const ended = this.attempts.filter(({ toMs }) => toMs !== undefined && toMs <= untilMs);

@@ -323,6 +323,7 @@ const plan = z.strictObject({
       faultsWithPurpose: z.exactOptional(z.array(name)),
       isChecked: z.exactOptional(z.literal(true)),
       only: z.exactOptional(z.strictObject({ name, isRequired: z.boolean() })),
+      endsAtEvidence: z.exactOptional(z.literal(true)),
       turns: z.exactOptional(z.array(z.strictObject({ name, place: z.exactOptional(z.string()) })).min(1)),
       overtimeMs: ms,
       added: z.array(name),

@@ -1,6 +1,6 @@
 /**
  * A run of one scenario: it is repeated at each of its places until the time limit, and after that until it is triggered. A shrunk plan
- * may name the place, and other scenarios that come before each repeat.
+ * may name the place, and other scenarios that come before each repeat. With `endsAtEvidence`, the run may end sooner.
  */
 import { checkRecovery, type Ms, restartsNodes, type ScenarioTurn, type Script, sleep, waitFor } from '../../core/index.ts';
 import { causesFailovers } from '../../scenarios/index.ts';
@@ -13,6 +13,12 @@ const CALM_MS: Ms = 1000;
 const PLACES_WAIT_MS: Ms = 2000;
 /** Elections are partly chance. Any other scenario that has missed this often would miss again. */
 const MISSED_ROUNDS_MAX = 3;
+/** With `endsAtEvidence`, the load before the first fault ends after so many acknowledged writes. */
+const CALM_WRITES = 20;
+/** Attempts take turns in the order of their steps, and in having snapshots, so it takes two to try both ways. */
+const SITUATIONS_MIN = 2;
+/** Quick attempts cost little, so they go on for this share of the time limit. */
+const TIME_SHARE_MIN = 0.5;
 
 export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTurn[]): Script {
   const { view, run, cases } = runner;
@@ -21,8 +27,7 @@ export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTur
   if (last === undefined) return;
   const needsWrites = cases.some(({ registration }) => causesFailovers(registration)) && view.clusters.length > 0;
   if (!(yield* runner.awaitStart(() => (needsWrites ? view.activity.writes.size > 0 : view.activity.isLoaded)))) return;
-  yield* sleep(CALM_MS);
-  yield* waitFor(() => cases.every((own) => own.openPlaces().length > 0), { ms: PLACES_WAIT_MS });
+  yield* warmUp(runner);
 
   for (let roundCount = 0; ; roundCount += 1) {
     const faultCount = view.steps().length;
@@ -41,7 +46,23 @@ export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTur
   }
 }
 
+function* warmUp({ view, run, cases }: ScenarioRunner): Script {
+  const hasPlaces = (): boolean => cases.every((own) => own.openPlaces().length > 0);
+  if (view.plan.aims?.endsAtEvidence !== true) {
+    yield* sleep(CALM_MS);
+    yield* waitFor(hasPlaces, { ms: PLACES_WAIT_MS });
+    return;
+  }
+  const writeCount = (): number => run.clients?.count({ of: 'writes', sinceMs: 0, outcome: 'ok' }) ?? 0;
+  yield* waitFor(() => writeCount() >= CALM_WRITES, { ms: CALM_MS });
+  // These scenarios need no links, but only what the nodes report of themselves.
+  const haveAllReported = (): boolean => view.plan.system.nodes.every((node) => view.epochOf(node) !== undefined);
+  yield* waitFor(() => hasPlaces() || haveAllReported(), { ms: CALM_MS + PLACES_WAIT_MS });
+}
+
 function wantsRepeat({ view, endMs }: ScenarioRunner, own: ScenarioCase, roundCount: number): boolean {
+  const mayEndEarly = view.plan.aims?.endsAtEvidence === true && view.nowMs() >= endMs - (1 - TIME_SHARE_MIN) * view.plan.phases.safetyMs;
+  if (mayEndEarly && own.openPlaces().every((place) => own.countSituationsAt(place) >= SITUATIONS_MIN)) return false;
   if (view.nowMs() < endMs) return true;
   if (own.standings().some(({ result }) => result.state === 'tested')) return false;
   const dependsOnElections = own.attempts.some(({ result }) => result?.replicas !== undefined);

@@ -42,7 +42,7 @@ export function withOnlyTurns(original: Plan, turns: readonly ScenarioTurn[], sy
   return { ...once, phases: { ...phases, coreMs: 0 } };
 }
 
-function alone(plan: Plan, aims: AimsPlan, system: ResolvedSystem): PlanWithAims {
+function alone(plan: Plan, { endsAtEvidence: _, ...aims }: AimsPlan, system: ResolvedSystem): PlanWithAims {
   const timeLimitMs = neededTimeMs({ ...plan, aims }, system);
   return {
     ...plan,

@@ -4,6 +4,7 @@ import {
   type Agenda,
   type AimsPlan,
   declaresWhoServes,
+  hasDefault,
   type JsonObject,
   type Ms,
   type NodeId,
@@ -18,6 +19,7 @@ import {
   timingOf,
   type Workload,
   whoServesWith,
+  worldNamed,
 } from '../../core/index.ts';
 import { type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
 import { causesFailovers } from '../../scenarios/index.ts';
@@ -124,11 +126,24 @@ function declaredDurability({ catalog }: ResolvedSystem, { config, args, nodes }
 
 /** Gives a plan the time for its scenarios, and the clients and polls that show their effects. What the user has stated holds. */
 export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: ResolvedSystem, workload: Workload): Plan {
-  const timeLimitMs = entry.open?.includes('timeLimit') === true ? neededTimeMs(plan, system) : plan.phases.safetyMs;
+  const isTimeOpen = entry.open?.includes('timeLimit') === true;
+  const timeLimitMs = isTimeOpen ? neededTimeMs(plan, system) : plan.phases.safetyMs;
   // A single scenario has to be triggered, however few operations its faults let through.
   const limits = plan.aims?.only === undefined ? plan.limits : { ...plan.limits, minOkDuringFaults: 0, ...entry.limits, maxIdleFaults: 1 };
-  const timed = { ...plan, limits, phases: { ...plan.phases, safetyMs: timeLimitMs } };
+  const timed = { ...(isTimeOpen ? endingAtEvidence(plan, system) : plan), limits, phases: { ...plan.phases, safetyMs: timeLimitMs } };
   return hasGroup(plan, 'failover') ? watchingFailovers(timed, entry, system, workload) : timed;
+}
+
+/**
+ * `all` asks for breadth, and its other scenarios repeat many of the same faults. A named scenario keeps its whole time. So does a simulated
+ * one, because the command that repeats its run names it, and must give the same events.
+ */
+function endingAtEvidence(plan: Plan, system: ResolvedSystem): Plan {
+  const { aims } = plan;
+  if (aims?.only?.isRequired !== false || !hasDefault(plan, 'ends-at-evidence')) return plan;
+  const { group, scenario } = scenarioNamed(aims.only.name, system);
+  const seeksSituation = group !== undefined && scenario.situation !== undefined && plan.system.services === undefined;
+  return seeksSituation && worldNamed(plan.world).realProcesses ? { ...plan, aims: { ...aims, endsAtEvidence: true } } : plan;
 }
 
 /** The time limit that the scenarios of the plan need. */
