@@ -2,12 +2,14 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { planNameLengthMax } from '../../core/index.ts';
 import { makeFolder } from '../../test-resources.ts';
 import type { RunFlags } from './options.ts';
+import { planCampaign } from './plan-runs.ts';
 import { subjectWithoutPlans } from './subject.ts';
 import { planSimulated, plansOf, writeEntries } from './test-planning.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
 const suite = (...entries: string[]) => writeEntries(folder.path, ...entries);
+const flagsOfRun = { bug: [], env: [], reporter: [], results: folder.path };
 const two = 'deposed-leader,figure-eight';
 
 async function entriesOf(flags: Partial<RunFlags>, file?: string) {
@@ -33,6 +35,24 @@ describe('--scenario', () => {
     expect(required).toMatchObject([
       { name: 'figure-eight', limits: { minOkDuringFaults: 0 }, open: expect.arrayContaining(['faults', 'timeLimit']) },
     ]);
+  });
+
+  it('takes --jobs for the simulated scenarios of a suite', async () => {
+    const file = suite(`name: a, nodes: 3, seeds: 1, nemesis: { scenarios: [${two}] }`);
+    const { runs } = await planCampaign([file], { ...flagsOfRun, world: 'simulated', jobs: 2 }, {});
+    expect(runs).toHaveLength(2);
+  });
+
+  it.each<[Partial<RunFlags>, true | undefined]>([
+    [{}, true],
+    [{ scenario: 'all,deposed-leader' }, undefined],
+    [{ grep: 'each-node' }, undefined],
+    [{ timeLimit: '8s' }, undefined],
+    [{ edition: 1 }, undefined],
+    [{ world: 'simulated' }, undefined],
+  ])('with %j, gives `endsAtEvidence` the value %s', async (flags, expected) => {
+    const { runs } = await planCampaign([], { ...flagsOfRun, scenario: 'all', grep: 'deposed-leader', ...flags }, {});
+    expect(runs.map(({ expansion }) => expansion.plan.aims?.endsAtEvidence)).toEqual([expected]);
   });
 
   it('keeps to --nemesis and --time-limit', async () => {
