@@ -30,7 +30,7 @@ const firstEditions = {
   'write-after-divergence': 2,
   /** Under `--scenario all`, a scenario that is known to be skipped starts no cluster. */
   'skips-without-cluster': 2,
-  /** Under `--scenario all` on real processes, a scenario of a cluster ends before its default time limit if it has seen its situation. */
+  /** Under `--scenario all` on real processes, a scenario of a cluster ends before its default time limit once it has its evidence. */
   'ends-at-evidence': 2,
 } as const;
 

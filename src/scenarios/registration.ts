@@ -65,6 +65,11 @@ export interface Registration extends Conditions {
   readonly isOnce?: true;
   /** The time limit of a run of this scenario alone, if it needs more repeats than others. */
   readonly aloneMs?: number;
+  /**
+   * Under `all` too, its run never ends before the time limit. Either places may still appear, like a link that is rarely used, or its
+   * bugs show in only a few of the attempts that see its situation.
+   */
+  readonly needsWholeTime?: true;
   /** Many correct systems fail it, so `all` does not add its fault to the defaults. */
   readonly isOnRequest?: true;
 }

@@ -46,7 +46,7 @@ describe('--scenario', () => {
   it.each<[Partial<RunFlags>, true | undefined]>([
     [{}, true],
     [{ scenario: 'all,deposed-leader' }, undefined],
-    [{ grep: 'each-node' }, undefined],
+    [{ grep: 'broken-link' }, undefined],
     [{ timeLimit: '8s' }, undefined],
     [{ edition: 1 }, undefined],
     [{ world: 'simulated' }, undefined],

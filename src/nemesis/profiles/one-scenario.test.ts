@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientsView, FullScenario, Ms } from '../../core/index.ts';
+import { ReplicaReports } from '../replica-reports.ts';
 import type { RunView } from '../run-view.ts';
 import { ScriptedRun } from '../test-scripted-run.ts';
 import { oneScenario } from './one-scenario.ts';
@@ -8,7 +9,7 @@ const WRITE_GAP_MS: Ms = 10;
 
 /** A run with a time limit of 8 s, whose scenario has one fault. */
 function play(scenario: Partial<FullScenario<string>>, endsAtEvidence: boolean, view: Partial<RunView> = {}): ScriptedRun {
-  const own = { name: 'own', uses: ['partition'], places: () => ['n1'], ...scenario };
+  const own = { name: 'own', situation: 'it is seen', uses: ['partition'], places: () => ['n1'], ...scenario };
   const items = [{ scenario: 'own', state: 'selected' }] as const;
   const agenda = { profile: 'alone', groups: [], checksRecovery: true, hasDefaultFaults: true, items } as const;
   const clients: ClientsView = { hasDeletes: false, repeatsCalls: false, count: () => run.nowMs / WRITE_GAP_MS, withheldCount: () => 0 };
@@ -47,9 +48,28 @@ describe('a scenario that ends at its evidence', () => {
     expect(play(lasting(1000), true).startsMs).toEqual([200, 1200, 2200, 3200]);
   });
 
-  it('goes on until it has seen its situation twice', () => {
-    expect(play(lasting(5000), true).startsMs).toEqual([200, 5200]);
-    expect(play(lasting(2000, 2), true).startsMs).toEqual([200, 2200, 4200]);
+  it('goes on until it has seen its situation', () => {
+    expect(play(lasting(2000), true).startsMs).toEqual([200, 2200]);
+    expect(play(lasting(2000, 3), true).startsMs).toEqual([200, 2200, 4200]);
+  });
+
+  it('sees its situation twice if the nodes report snapshots', () => {
+    const replicas = new ReplicaReports();
+    replicas.observe({ node: 'n1', atMs: 0, installedSnapshots: 0 });
+    expect(play(lasting(5000), true).startsMs).toEqual([200]);
+    expect(play(lasting(5000), true, { replicas }).startsMs).toEqual([200, 5200]);
+  });
+
+  it('goes on while a place is not triggered', () => {
+    const onlyAtFirst: Partial<FullScenario<string>> = {
+      places: () => ['n1', 'n2'],
+      *run(node, { inject, sleep }) {
+        if (node === 'n1') yield* inject({ kind: 'partition', shape: 'isolate', target: node });
+        yield* sleep(1000);
+        return true;
+      },
+    };
+    expect(play(onlyAtFirst, true).startsMs).toEqual([200, 2200, 4200, 6200]);
   });
 
   it('has the whole time limit if its situation is not seen', () => {

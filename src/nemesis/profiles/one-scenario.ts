@@ -15,8 +15,6 @@ const PLACES_WAIT_MS: Ms = 2000;
 const MISSED_ROUNDS_MAX = 3;
 /** With `endsAtEvidence`, the load before the first fault ends after so many acknowledged writes. */
 const CALM_WRITES = 20;
-/** Attempts take turns in the order of their steps, and in having snapshots, so it takes two to try both ways. */
-const SITUATIONS_MIN = 2;
 /** Quick attempts cost little, so they go on for this share of the time limit. */
 const TIME_SHARE_MIN = 0.5;
 
@@ -55,16 +53,27 @@ function* warmUp({ view, run, cases }: ScenarioRunner): Script {
   }
   const writeCount = (): number => run.clients?.count({ of: 'writes', sinceMs: 0, outcome: 'ok' }) ?? 0;
   yield* waitFor(() => writeCount() >= CALM_WRITES, { ms: CALM_MS });
-  // These scenarios need no links, but only what the nodes report of themselves.
+  // The places of a scenario with a situation depend on no link, but only on what the nodes report of themselves.
+  const needsOnlyReports = cases.every(({ scenario }) => scenario.situation !== undefined);
   const haveAllReported = (): boolean => view.plan.system.nodes.every((node) => view.epochOf(node) !== undefined);
-  yield* waitFor(() => hasPlaces() || haveAllReported(), { ms: CALM_MS + PLACES_WAIT_MS });
+  yield* waitFor(() => hasPlaces() || (needsOnlyReports && haveAllReported()), { ms: CALM_MS + PLACES_WAIT_MS });
 }
 
 function wantsRepeat({ view, endMs }: ScenarioRunner, own: ScenarioCase, roundCount: number): boolean {
   const mayEndEarly = view.plan.aims?.endsAtEvidence === true && view.nowMs() >= endMs - (1 - TIME_SHARE_MIN) * view.plan.phases.safetyMs;
-  if (mayEndEarly && own.openPlaces().every((place) => own.countSituationsAt(place) >= SITUATIONS_MIN)) return false;
+  if (mayEndEarly && hasEvidence(own)) return false;
   if (view.nowMs() < endMs) return true;
   if (own.standings().some(({ result }) => result.state === 'tested')) return false;
   const dependsOnElections = own.attempts.some(({ result }) => result?.replicas !== undefined);
   return (dependsOnElections || roundCount < MISSED_ROUNDS_MAX) && view.nowMs() < endMs + (view.plan.aims?.overtimeMs ?? 0);
+}
+
+/** Whether the scenario was triggered wherever it can run, and has seen its situation there. */
+function hasEvidence(own: ScenarioCase): boolean {
+  const { scenario, view } = own;
+  if (!own.standings().every(({ result }) => result.state === 'tested' || result.state === 'unavailable')) return false;
+  if (scenario.situation === undefined) return true;
+  // Attempts take turns in having snapshots, and in the order of the steps around a snapshot or a change of members.
+  const takesTurns = view.reportsSnapshots() || view.systemFaults.some(({ purpose }) => purpose !== undefined);
+  return own.openPlaces().every((place) => own.countSituationsAt(place) >= (takesTurns ? 2 : 1));
 }

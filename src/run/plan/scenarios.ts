@@ -141,9 +141,10 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
 function endingAtEvidence(plan: Plan, system: ResolvedSystem): Plan {
   const { aims } = plan;
   if (aims?.only?.isRequired !== false || !hasDefault(plan, 'ends-at-evidence')) return plan;
-  const { group, scenario } = scenarioNamed(aims.only.name, system);
-  const seeksSituation = group !== undefined && scenario.situation !== undefined && plan.system.services === undefined;
-  return seeksSituation && worldNamed(plan.world).realProcesses ? { ...plan, aims: { ...aims, endsAtEvidence: true } } : plan;
+  const { group, needsWholeTime = false } = scenarioNamed(aims.only.name, system);
+  const isOursForClusters = group !== undefined && plan.system.services === undefined;
+  if (!isOursForClusters || needsWholeTime || !worldNamed(plan.world).realProcesses) return plan;
+  return { ...plan, aims: { ...aims, endsAtEvidence: true } };
 }
 
 /** The time limit that the scenarios of the plan need. */
