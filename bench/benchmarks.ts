@@ -46,6 +46,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   report: { runner: 'zx', file: 'report.mjs', measures: 'the time and size of a report' },
   reported: { runner: 'tsx', file: 'reported.ts', measures: 'the reported bugs of npm packages that are found' },
   router: { runner: 'node', file: 'router.mjs', measures: 'the router of Maelstrom messages' },
+  scenarios: { runner: 'tsx', file: 'scenarios.ts', measures: 'the wall time of --scenario all on real processes' },
   sharding: { runner: 'zx', file: 'sharding.mjs', measures: 'the sharded Raft store', nodeOptions: LARGE_YOUNG_HEAP },
   sim: { runner: 'zx', file: 'sim.mjs', measures: 'the speed of the simulation on one core', nodeOptions: LARGE_YOUNG_HEAP },
   steps: { runner: 'tsx', file: 'steps.ts', measures: 'the request rate of an action with several steps' },

@@ -48,6 +48,7 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     prints: /caught in [01] of 1/,
     mayMissBug: true,
   },
+  scenarios: { args: ['--grep=full-speed'], prints: /\| full-speed \| [\d.]+ \|.*\| all \| [\d.]+ \|/s },
   steps: { args: ['--time-limit=500ms', '--rounds=1'], prints: /median ratio \d+\.\d\d/ },
   calls: { args: ['--seconds=0.5', '--rounds=1'], prints: /median ratio \d+\.\d\d.*5 s: recording holds -?[\d.]+ MB/s },
   gate: {
