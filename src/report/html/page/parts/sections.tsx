@@ -164,6 +164,13 @@ export function Performance({ run }: { readonly run: Run }): VNode | null {
   );
 }
 
+/** The load may end before its time limit or after it, and a skipped scenario may have none. */
+function describeLoadTime({ data: { plan, phases } }: Run): string {
+  const load = phases.find(({ name }) => name === 'safety');
+  if (load === undefined) return '';
+  return `, ${formatDuration(load.toMs - load.fromMs)} of it ${plan.faults.length === 0 ? 'under load' : 'under faults'}`;
+}
+
 /** The plan in a few lines, so that the page can be understood without its suite. */
 export function WhatWasRun({ run }: { readonly run: Run }): VNode {
   const { plan, verdict } = run.data;
@@ -179,10 +186,7 @@ export function WhatWasRun({ run }: { readonly run: Run }): VNode {
     ['planned load', `${plural(load.concurrency, 'client')}, ${describeLoad(load)}`],
     ['time-outs', `${formatMs(load.attemptTimeoutMs)} an attempt, ${formatMs(load.operationTimeoutMs)} an operation`],
     ['seed', String(plan.seed)],
-    [
-      'duration',
-      `${describeDuration(verdict)}, ${formatDuration(plan.phases.safetyMs)} of it ${plan.faults.length === 0 ? 'under load' : 'under faults'}`,
-    ],
+    ['duration', `${describeDuration(verdict)}${describeLoadTime(run)}`],
     ['started', verdict.startedAt],
     ['build', verdict.build],
     ...(verdict.dir === undefined ? [] : [['folder', verdict.dir] as const]),
