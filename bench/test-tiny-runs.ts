@@ -49,6 +49,11 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     mayMissBug: true,
   },
   scenarios: { args: ['--grep=full-speed'], prints: /\| full-speed \| [\d.]+ \|.*\| all \| [\d.]+ \|/s },
+  shrink: {
+    args: ['--only=stale-read', '--repeat=1'],
+    prints: /\| stale-read \| this \| \d+ s \| \d+ s \| [\d.]+ \| [01] of 1 \|.*[\d.]+ times as long/s,
+    mayMissBug: true,
+  },
   steps: { args: ['--time-limit=500ms', '--rounds=1'], prints: /median ratio \d+\.\d\d/ },
   calls: { args: ['--seconds=0.5', '--rounds=1'], prints: /median ratio \d+\.\d\d.*5 s: recording holds -?[\d.]+ MB/s },
   gate: {
@@ -69,6 +74,10 @@ export const otherRuns: Readonly<Record<string, TinyRun>> = {
   detection: {
     args: ['--only=stale-read', '--seeds=1', '--jobs=2'],
     prints: /(\| 1 \| this \| (default|init|all) (\| 1 of 1 \| [\d.]+ s ){2}\| 0 \| 0 \| passed \|\n){3}/,
+  },
+  search: {
+    args: ['--only=stale-read', '--ranges=1', `--against=${root}`, `--misses-against=${root}`],
+    prints: /\| all \| 1 of 1 \| [\d.]+ \| 1 \| [\d.]+ \|.*: none/s,
   },
   diagnosis: { args: ['--only=log-not-compared', '--seed=2', '--to-the-end=1'], prints: /\| trace \| 1 \| \d \| 0 \| 1 \| 1 \| 1 \| 1 \|/ },
   // A run would install packages from the registry.

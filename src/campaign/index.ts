@@ -15,15 +15,17 @@ export {
 } from './campaign-record.ts';
 export { type CampaignResult, type CountedCampaign, campaignOf, describeLeftRuns, ungatedOverview } from './campaign-result.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
-export { deepSeedOf } from './explore/deep.ts';
 export {
+  deepSeedOf,
   drawDeepPlan,
   drawLocalPlan,
   drawPlan,
   type ExploreStrategy,
   type Fixed,
   possibleRandomFaults,
+  type SeedShares,
   type SeedStrategies,
+  seedSharesOf,
   strategyOfSeed,
 } from './explore/index.ts';
 export {
@@ -37,13 +39,14 @@ export {
   writeBaseline,
 } from './gate/index.ts';
 export { mergeCampaigns } from './merge.ts';
-export { listRuns, type PlannedRun } from './planned-runs.ts';
+export { listRuns, type PlannedRun, type RunPosition } from './planned-runs.ts';
 export { type CampaignObserver, type CampaignOptions, runCampaign } from './run-campaign.ts';
 export { schedule } from './schedule.ts';
 export { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from './shrink/index.ts';
 export {
   type LeftBehind,
   movePlan,
+  ORDERED_SEED_COUNT,
   type RecordedRun,
   replayRun,
   type SimJob,

@@ -32,6 +32,8 @@ const firstEditions = {
   'skips-without-cluster': 2,
   /** Under `--scenario all` on real processes, a scenario of a cluster ends before its default time limit once it has its evidence. */
   'ends-at-evidence': 2,
+  /** A simulated search of a cluster has one short scenario in many seeds, in place of a whole default run in a few. */
+  'single-scenario-seeds': 2,
 } as const;
 
 interface WithEdition {

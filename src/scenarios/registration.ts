@@ -70,6 +70,8 @@ export interface Registration extends Conditions {
    * bugs show in only a few of the attempts that see its situation.
    */
   readonly needsWholeTime?: true;
+  /** One attempt may cost as much as many others, so a search of single scenarios draws it less often, and does not repeat it. */
+  readonly isCostly?: true;
   /** Many correct systems fail it, so `all` does not add its fault to the defaults. */
   readonly isOnRequest?: true;
 }

@@ -325,6 +325,7 @@ const plan = z.strictObject({
       only: z.exactOptional(z.strictObject({ name, isRequired: z.boolean() })),
       endsAtEvidence: z.exactOptional(z.literal(true)),
       turns: z.exactOptional(z.array(z.strictObject({ name, place: z.exactOptional(z.string()) })).min(1)),
+      drawnFrom: z.exactOptional(z.array(name)),
       overtimeMs: ms,
       added: z.array(name),
       agenda: z.exactOptional(agenda),

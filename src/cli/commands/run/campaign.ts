@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type CampaignObserver, type CampaignOptions, listRuns, runCampaign, updateBaselines } from '../../../campaign/index.ts';
-import { type CampaignSummary, defined, type RunSummary, worldNamed } from '../../../core/index.ts';
+import { askedScenarioOf, type CampaignSummary, defined, type RunSummary, worldNamed } from '../../../core/index.ts';
 import { worstRun } from '../../../report/index.ts';
 import { buildId, busyJobsOf, jobLimitOf, type NodeEnvironment } from '../../../run/index.ts';
 import { pointLatest } from '../../../store/index.ts';
@@ -48,13 +48,14 @@ export async function runPlanned(
   const hasOverallResult = hasSeveralRuns || planned.gated.some(({ expect, limits }) => expect !== undefined || limits !== undefined);
   const plans = planned.runs.map(({ expansion }) => expansion.plan);
   // Only the summary says what a skipped scenario means for the exit code.
-  const maySkip = plans.some(({ aims }) => aims?.only?.isRequired === false);
+  const maySkip = plans.some((plan) => askedScenarioOf(plan)?.isRequired === false);
   const isSummarized = hasOverallResult || maySkip || canFold();
   const people = outputForPeople(reporters);
   const output = new CampaignOutput({ kind: 'run', ...planned }, flags, reporters);
   return await withProgress(async (progress) => {
     const isParallel = jobs !== undefined;
-    const advisesStop = flags.stopOnViolation === false && planned.gated.every(({ expect }) => expect === undefined);
+    const controls = new Set(planned.gated.flatMap(({ name, expect }) => (expect === undefined ? [] : [name])));
+    const advisesStop = flags.stopOnViolation === false && controls.size === 0;
     const view = createRunView(progress, {
       verdicts: people,
       verbose: flags.verbose,
@@ -63,6 +64,7 @@ export async function runPlanned(
       budgetMs,
       plans,
       advisesStop,
+      controls,
     });
     const result = await runCampaign({
       runs: listRuns(planned.runs, more),
@@ -82,7 +84,7 @@ export async function runPlanned(
         if (last !== undefined) ended?.(last);
       },
       signal: progress.signal,
-      observer: recordingViolations(view.observer, planned),
+      observer: recordingViolations(view.observer, controls),
     });
     if ((jobs ?? budgetMs) !== undefined) pointLatestAtWorst(flags.results, result.summary.runs);
     progress.clear();
@@ -127,8 +129,7 @@ function saveBaselines({ newBaselines }: PlannedCampaign, { outcome, runs }: Cam
 }
 
 /** Records a violation as soon as it is certain, unless the suite expects it. */
-function recordingViolations(observer: CampaignObserver, { gated }: PlannedCampaign): CampaignObserver {
-  const controls = new Set(gated.flatMap(({ name, expect }) => (expect === undefined ? [] : [name])));
+function recordingViolations(observer: CampaignObserver, controls: ReadonlySet<string>): CampaignObserver {
   return {
     ...observer,
     found(run, ...finding) {
