@@ -46,6 +46,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   report: { runner: 'zx', file: 'report.mjs', measures: 'the time and size of a report' },
   reported: { runner: 'tsx', file: 'reported.ts', measures: 'the reported bugs of npm packages that are found' },
   router: { runner: 'node', file: 'router.mjs', measures: 'the router of Maelstrom messages' },
+  scenarios: { runner: 'tsx', file: 'scenarios.ts', measures: 'the wall time of --scenario all on real processes' },
   search: { runner: 'tsx', file: 'search.ts', measures: 'the CPU time until `sim` finds each planted bug of Raft' },
   sharding: { runner: 'zx', file: 'sharding.mjs', measures: 'the sharded Raft store', nodeOptions: LARGE_YOUNG_HEAP },
   shrink: { runner: 'tsx', file: 'shrink.ts', measures: 'the time of `shrink` on real processes, and how often its plans fail' },

@@ -48,6 +48,7 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     prints: /caught in [01] of 1/,
     mayMissBug: true,
   },
+  scenarios: { args: ['--grep=full-speed'], prints: /\| full-speed \| [\d.]+ \|.*\| all \| [\d.]+ \|/s },
   shrink: {
     args: ['--only=stale-read', '--repeat=1'],
     prints: /\| stale-read \| this \| \d+ s \| \d+ s \| [\d.]+ \| [01] of 1 \|.*[\d.]+ times as long/s,

@@ -97,6 +97,8 @@ export interface AimsPlan extends EarlierAims {
   readonly faultsWithPurpose?: readonly string[];
   /** The run repeats this scenario, and has no other faults. */
   readonly only?: ScenarioSelection;
+  /** The warm-up and the repeats of `only` end when the record has enough evidence, which may be before the time limit. */
+  readonly endsAtEvidence?: true;
   /** What `shrink` has kept of a run: each repeat has these scenarios in this order. The last one is that of `only`. */
   readonly turns?: readonly ScenarioTurn[];
   /** A search has drawn the scenario of `only` from these, and leaves the others to other seeds. */
