@@ -1,6 +1,7 @@
 /** The models, and the checkers that runs use. */
 import { type Checker, type CheckerResult, defined } from '../../src/core/index.ts';
 import { gCounter, pnCounter } from './counters.ts';
+import { IndexedLog } from './indexed-log.ts';
 import { kafka } from './kafka.ts';
 import { checkLog, type Model, type Promises } from './model.ts';
 import { HistoryError, OperationLog } from './operations.ts';
@@ -19,8 +20,8 @@ export const eventualCheckers: readonly Checker[] = models.map((model) => {
     about,
     rules,
     ...defined({ words }),
-    open({ plan }) {
-      const log = new OperationLog();
+    open({ plan, recorded }) {
+      const log = model.isCheckedByKey && recorded !== undefined ? new IndexedLog(recorded) : new OperationLog();
       const promises = { ...plan.workload.queue, settleMs: plan.phases.settleMs };
       return { history: (event) => log.add(event), finish: () => checkRun(model, log, promises) };
     },

@@ -76,7 +76,7 @@ function checkCounters(log: OperationLog, violations: Violations<Rule>, mayDecre
   let doubt: string | undefined;
   let readCount = 0;
   let acknowledgedCount = 0;
-  for (const [key, operations] of log.byKey) {
+  for (const [key, operations] of log.byKey()) {
     const counter = buildCounter(key, operations, mayDecrease);
     const answered = counter.reads.filter(({ outcome }) => outcome === 'ok');
     const finals = answered.filter(({ finalAt }) => finalAt !== undefined);
@@ -94,7 +94,7 @@ function checkCounters(log: OperationLog, violations: Violations<Rule>, mayDecre
     readCount += answered.length;
     for (const { outcome } of counter.adds) if (outcome === 'ok') acknowledgedCount += 1;
   }
-  const isOne = log.byKey.size === 1;
+  const isOne = log.keys().length === 1;
   const ranges = acceptable.map((range) => range.map(integerAsJson));
   const ofOne = isOne && finalReads.length > 0 ? ` Final reads: ${shown(finalReads)}; acceptable: ${describeRanges(acceptable)}.` : '';
   return {

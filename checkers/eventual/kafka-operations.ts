@@ -49,7 +49,7 @@ const stepsExpected = 'steps like [["send", key, message]], [["poll"]] or [["pol
 
 export function readKafkaOperations(log: OperationLog): KafkaOperations {
   const reader = new KafkaReader(log);
-  for (const [key, operations] of log.byKey)
+  for (const [key, operations] of log.byKey())
     for (const operation of operations) {
       if ((key ?? '') !== '')
         throw new HistoryError('bad-value', 'expected the keys of logs in the value, got a key field', operation.invoke);

@@ -33,6 +33,8 @@ export interface Model<Rule extends string = string> {
   readonly detectsPairs: boolean;
   /** Whether the values of its operations name their keys. */
   readonly keysInValues?: boolean;
+  /** Whether it releases the operations of a key before it takes the next, so that a run need not keep them in memory. */
+  readonly isCheckedByKey?: boolean;
   /** The options for files that apply to it. Default: `nil`. */
   readonly uses?: readonly ModelOption[];
   /** Throws HistoryError and OutOfTime. */
@@ -113,11 +115,7 @@ export function checkLog(
   promises: Promises = {},
   limits: Limits = {},
 ): CheckerResult & { readonly data: JsonObject } {
-  const known = model.vocabulary.operations;
-  for (const operations of log.byKey.values())
-    for (const { f, invoke } of operations)
-      if (!known.includes(f))
-        throw new HistoryError('unknown-operation', `expected an operation out of ${known.join(', ')}, got ${shown(f)}`, invoke);
+  refuseUnknownOperations(log, model.vocabulary.operations);
   const violations = new Violations<string>();
   const { evaluated, doubt, data, figures, summary } = checkWithin(limits, log, () => model.check(log, violations, promises));
   const findings = Object.entries(model.rules).flatMap(([rule, { holds: _, restsOnSettle, ...about }]): Finding[] => {
@@ -140,6 +138,14 @@ export function checkLog(
   const verdict = findings.length > 0 ? 'invalid' : doubt === undefined ? 'valid' : 'unknown';
   const undecided = findings.length > 0 ? doubt : undefined;
   return { verdict, ...defined({ reason, figures, undecided }), findings, counts, data: { ...data, summary } };
+}
+
+function refuseUnknownOperations(log: OperationLog, known: readonly string[]): void {
+  if ([...log.names].every((f) => known.includes(f))) return;
+  for (const [, operations] of log.byKey())
+    for (const { f, invoke } of operations)
+      if (!known.includes(f))
+        throw new HistoryError('unknown-operation', `expected an operation out of ${known.join(', ')}, got ${shown(f)}`, invoke);
 }
 
 /** The tables of a model, estimated. */
@@ -167,10 +173,11 @@ function explain(log: OperationLog, rule: string, proof: Proof, count: number): 
   const operations = views.toSorted((a, b) => a.invoke - b.invoke);
   const conclusion = `${proof.conclusion}${count === 1 ? '' : ` This is one of ${count.toLocaleString('en')} such cases.`}`;
   const steps = operations.map(({ process, invoke, text }) => `process ${process} at index ${invoke}: ${text}`);
+  const keys = log.keys();
   return {
     message: `${conclusion} The operations: ${steps.join('; ')}.`,
     // The only key of a history tells a reader nothing.
-    ...(log.byKey.size === 1 && log.byKey.has(proof.key) ? {} : defined({ key: proof.key })),
+    ...(keys.length === 1 && keys[0] === proof.key ? {} : defined({ key: proof.key })),
     // The timeline of the report shows the finding at its last event, which is to be the wrong answer.
     events: views.map(({ invoke, complete }) => complete ?? invoke).reverse(),
     evidence: {

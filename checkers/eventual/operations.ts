@@ -54,9 +54,9 @@ export class HistoryError extends Error {
 }
 
 export class OperationLog {
-  /** The operations of each key, in order of invocation. */
-  readonly byKey: Map<string | undefined, Operation[]> = new Map();
   count = 0;
+  /** The `f` of the operations. */
+  readonly names: Set<string> = new Set();
   /** The history has the phases of a run, or marks its final reads. If it then lacks a final read, no other read takes its place. */
   declaresFinalReads = false;
   /** The nodes that were sent a final read. */
@@ -69,6 +69,7 @@ export class OperationLog {
   readonly ignoredFields: Map<string, number> = new Map();
   /** Events of the operations of consumers and watchers, which may have further fields. */
   private readonly details = new Map<Operation, object>();
+  private readonly operations = new Map<string | undefined, Operation[]>();
   private readonly open = new Map<number, Operation>();
   private readonly indexes: number[] = [];
   private readonly lines: (number | undefined)[] = [];
@@ -80,9 +81,26 @@ export class OperationLog {
     this.indexes.push(event.index ?? position);
     this.lines.push(line);
     this.times.push(typeof event.time === 'number' ? event.time : Number(decodeInteger(event.time)));
-    if (typeof event.process !== 'number') this.notePhase(event);
-    else if (event.type === 'invoke') this.invoke(event, event.process, position);
-    else this.complete(event, event.process, position);
+    const operation = this.pair(event, position);
+    if (operation?.invoke === position) addTo(this.operations, operation.key, operation);
+  }
+
+  /** Returns the operation that the event invokes or completes. The log itself keeps it only while it is open. */
+  pair(event: OperationEvent, position: number): Operation | undefined {
+    if (typeof event.process !== 'number') {
+      this.notePhase(event);
+      return undefined;
+    }
+    return event.type === 'invoke' ? this.invoke(event, event.process, position) : this.complete(event, event.process, position);
+  }
+
+  keys(): (string | undefined)[] {
+    return [...this.operations.keys()];
+  }
+
+  /** The operations of each key, in order of invocation. */
+  byKey(): Iterable<readonly [key: string | undefined, operations: readonly Operation[]]> {
+    return this.operations;
   }
 
   /** The number by which the history itself calls the event at this position. */
@@ -113,7 +131,7 @@ export class OperationLog {
     this.isFinalPhase = value['name'] === 'final-reads';
   }
 
-  private invoke(event: OperationEvent, process: number, position: number): void {
+  private invoke(event: OperationEvent, process: number, position: number): Operation {
     const { f, key, node } = event;
     if (this.open.has(process))
       throw new HistoryError('process-busy', `process ${process} invokes ${f} while another of its operations is open`, position);
@@ -134,10 +152,11 @@ export class OperationLog {
     if (hasDetails(event)) this.details.set(operation, event);
     this.open.set(process, operation);
     this.count += 1;
-    addTo(this.byKey, key, operation);
+    this.names.add(f);
+    return operation;
   }
 
-  private complete(event: OperationEvent, process: number, position: number): void {
+  private complete(event: OperationEvent, process: number, position: number): Operation {
     const operation = this.open.get(process);
     if (operation?.f !== event.f || (event.type === 'ok' && (event.key ?? operation.key) !== operation.key))
       throw new HistoryError('completion-of-another', `process ${process} completes a ${event.f} that it did not invoke`, position);
@@ -151,6 +170,7 @@ export class OperationLog {
     if (operation.finalAt !== undefined && event.type === 'ok') operation.finalAt = event.node ?? operation.finalAt;
     if (operation.finalAt === undefined && isMarkedFinal(event, position)) this.markFinal(operation);
     if (hasDetails(event)) this.details.set(operation, { ...this.details.get(operation), ...event });
+    return operation;
   }
 
   /** A failed dequeue without an error found the queue empty, so a field such as `reason` counts as its error. */

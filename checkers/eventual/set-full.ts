@@ -59,6 +59,7 @@ export const setFull: Model<Rule> = {
   rules,
   vocabulary: { operations: ['add', 'read'], idempotent: ['add'] },
   detectsPairs: true,
+  isCheckedByKey: true,
   check: (log, violations) => checkSets(log, violations, endsWithRead),
 };
 
@@ -74,6 +75,7 @@ export const broadcast: Model<Rule> = {
   rules,
   vocabulary: { operations: ['broadcast', 'add', 'read'], idempotent: ['broadcast', 'add'] },
   detectsPairs: true,
+  isCheckedByKey: true,
   check: (log, violations) => checkSets(log, violations, endsWithReadsOfAll),
 };
 
@@ -130,7 +132,7 @@ function checkSets(
   hasEnded: (operations: readonly Operation[]) => boolean,
 ): Conclusion<Rule> {
   const tally = new Tally();
-  for (const [key, operations] of log.byKey) {
+  for (const [key, operations] of log.byKey()) {
     log.budget.spend(operations.length);
     new SetCheck(log, key, operations, violations, tally).run(log.declaresFinalReads || hasEnded(operations));
   }

@@ -108,7 +108,7 @@ function checkQueues(log: OperationLog, violations: Violations<Rule>, promises: 
   const tally = new Tally();
   const context = { log, violations, promises, tally };
   let doubt: string | undefined;
-  for (const [key, operations] of log.byKey) {
+  for (const [key, operations] of log.byKey()) {
     const ofKey = new QueueCheck(context, key, operations).run();
     doubt ??= aboutKey(key, ofKey);
   }

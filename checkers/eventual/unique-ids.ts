@@ -38,7 +38,7 @@ function check(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule
   const range = new IntegerRange();
   let acknowledgedCount = 0;
   let comparisons = 0;
-  for (const [key, operations] of log.byKey) {
+  for (const [key, operations] of log.byKey()) {
     /** Null once the id has been reported. */
     const firstWith = new ValueMap<Operation | null>();
     const before = acknowledgedCount;

@@ -74,7 +74,7 @@ class WatchCheck {
     this.log = log;
     this.violations = violations;
     this.scopes = new Scopes(log);
-    this.operations = [...log.byKey.values()].flat().sort((a, b) => a.invoke - b.invoke);
+    this.operations = [...log.byKey()].flatMap(([, operations]) => operations).sort((a, b) => a.invoke - b.invoke);
     for (const operation of this.operations) {
       const { f, key, outcome } = operation;
       log.budget.spend(1);
