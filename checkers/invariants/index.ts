@@ -17,6 +17,7 @@ import {
 } from '../../src/core/index.ts';
 import { ApplicationRecord, type Call, type RestartControl } from './application-record.ts';
 import { Explainer } from './explain.ts';
+import { withoutLongLists } from './long-lists.ts';
 import { judgeOnce } from './once.ts';
 import { describeGrowth } from './partial-lists.ts';
 import { queriesAmong } from './queries.ts';
@@ -95,9 +96,14 @@ export const invariants: Checker = {
       advice: stuckAdvice,
     },
   },
-  open({ plan }) {
+  open({ plan, recorded }) {
     const history: HistoryEvent[] = [];
-    return { history: (event) => void history.push(event), finish: () => judge(plan, history) };
+    return {
+      history(event) {
+        history.push(recorded === undefined ? event : withoutLongLists(event, recorded, history.length));
+      },
+      finish: () => judge(plan, history),
+    };
   },
 };
 

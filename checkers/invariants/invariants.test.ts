@@ -1,6 +1,8 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
-import type { HistoryEvent, InvariantPlan, Json, Plan } from '../../src/core/index.ts';
+import { afterAll, describe, expect, it } from 'vitest';
+import { defined, type HistoryEvent, type InvariantPlan, type Json, type Plan } from '../../src/core/index.ts';
+import { SpilledSequence } from '../../src/store/index.ts';
+import { makeFolder } from '../../src/test-resources.ts';
 import { invariants } from './index.ts';
 
 const once: InvariantPlan = { name: 'paid once', f: 'q', kind: 'once', action: 'pay', withinMs: 1000 };
@@ -31,10 +33,14 @@ function check(invariant: InvariantPlan | InvariantPlan[], ...steps: Step[]) {
   return checkWith({}, invariant, steps);
 }
 
-function checkWith(fields: object, invariant: InvariantPlan | InvariantPlan[], steps: Step[]) {
+function checkWith(fields: object, invariant: InvariantPlan | InvariantPlan[], steps: Step[], recorded?: SpilledSequence<HistoryEvent>) {
   const plan = { workload: { invariants: [invariant].flat() }, system: { services }, faults: [], ...fields } as unknown as Plan;
-  const session = invariants.open({ plan, model: undefined, traced: false, found: () => {} });
-  for (const [index, event] of steps.flat().entries()) session.history({ index, time: index, ...event } as HistoryEvent);
+  const session = invariants.open({ plan, model: undefined, traced: false, found: () => {}, ...defined({ recorded }) });
+  for (const [index, partial] of steps.flat().entries()) {
+    const event = { index, time: index, ...partial } as HistoryEvent;
+    recorded?.push(event);
+    session.history(event);
+  }
   return session.finish();
 }
 
@@ -144,5 +150,56 @@ describe('with controls', () => {
   ])('finds %s in an answer before the last fault', (rule, rows) => {
     const steps = [pay(1), pay(2, 'fail'), query(rows), fault('r1', 'db-1 -> api-1'), query(['1'])];
     expect(checkWith(controlled, once, steps).findings).toMatchObject([{ rule }]);
+  });
+});
+
+describe('long lists in a spilled history give the result of those in memory', () => {
+  const controlled = { hasControls: true, hasGoals: true, aims: {}, load: { concurrency: 1000 } };
+  const ids = Array.from({ length: 303 }, (_, i) => i + 1);
+  const folder = makeFolder();
+  afterAll(() => folder.remove());
+
+  /** Three calls follow the control. `answerFor` gives the answer for the ids so far. */
+  function checkBothWays(invariant: InvariantPlan, answerFor: (ids: string[]) => Json) {
+    const ask = (count: number, value: Json): Step => [
+      { process: 0, f: 'q', type: 'invoke', value, node: 'db-1' },
+      { process: 0, f: 'q', type: 'ok', value: answerFor(ids.slice(0, count).map(String)), node: 'db-1' },
+    ];
+    const steps = [
+      ...ids.slice(0, 120).map((id) => pay(id)),
+      ask(120, null),
+      fault('r1', 'db-1 -> api-1'),
+      ...ids.slice(120, 300).map((id) => pay(id)),
+      ask(300, { waitedMs: 0, control: 'after-faults' }),
+      ...ids.slice(300).map((id) => pay(id)),
+      ask(303, { waitedMs: 1000 }),
+    ];
+    const recorded = new SpilledSequence<HistoryEvent>(folder.path, 4);
+    const result = checkWith(controlled, invariant, steps, recorded);
+    expect(recorded.inMemory()).toBeUndefined();
+    recorded.close();
+    expect(result).toEqual(checkWith(controlled, invariant, steps));
+    return result;
+  }
+
+  it.each<[string, (ids: string[]) => string[], string]>([
+    ['all effects', (all) => all, 'valid'],
+    ['a lost effect', (all) => all.filter((id) => id !== '200'), 'invalid'],
+    ['a repeated effect that is repaired later', (all) => (all.length === 120 ? [...all, '7'] : all), 'invalid'],
+    ['a page', (all) => all.slice(0, 150), 'unknown'],
+  ])('once, with %s', (_, show, verdict) => {
+    expect(checkBothWays(once, (all) => ({ count: show(all).length, rows: show(all) })).verdict).toBe(verdict);
+  });
+
+  it.each([
+    ['all rows', 303, 'valid'],
+    ['a page', 150, 'unknown'],
+  ])('always, with a filter over %s', (_, size, verdict) => {
+    const answerFor = (all: string[]): Json => ({
+      count: 0,
+      rows: [],
+      unfiltered: { count: Math.min(size, all.length), ids: all.slice(0, size) },
+    });
+    expect(checkBothWays(always, answerFor).verdict).toBe(verdict);
   });
 });

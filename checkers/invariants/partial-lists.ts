@@ -22,6 +22,7 @@ export const IF_WHOLE = 'If it does list all rows, give the query `whole: true`'
 interface List {
   readonly query: Query;
   readonly count: number;
+  /** Built on first use, because all lists of a long run may not fit into memory. */
   readonly ids: ReadonlySet<Json>;
 }
 
@@ -113,8 +114,17 @@ function countAfterRestart(invariant: InvariantPlan, node: NodeId | undefined, r
 
 function listsOf(invariant: InvariantPlan, queries: readonly Query[]): List[] {
   return queries.flatMap((query) => {
-    const listing = listingOf(invariant, query.answer);
-    return listing === undefined ? [] : { query, count: listing.count, ids: new Set(listing.ids) };
+    const count = listingOf(invariant, query.answer)?.count;
+    if (count === undefined) return [];
+    let ids: ReadonlySet<Json> | undefined;
+    return {
+      query,
+      count,
+      get ids() {
+        ids ??= new Set(listingOf(invariant, query.answer)?.ids);
+        return ids;
+      },
+    };
   });
 }
 

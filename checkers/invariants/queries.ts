@@ -57,6 +57,6 @@ export function isExhausted({ withinMs }: InvariantPlan, { asked }: Query): bool
   return (asked?.waitedMs ?? 0) >= withinMs;
 }
 
-function isAnswer(value: Json): value is QueryAnswer {
+export function isAnswer(value: Json): value is QueryAnswer {
   return isJsonObject(value) && typeof value['count'] === 'number' && Array.isArray(value['rows']);
 }

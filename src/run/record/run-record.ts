@@ -227,6 +227,7 @@ export class RunRecord {
       model: workload.model,
       traced: false,
       checkers: checkers.filter(({ name }) => name === 'invariants'),
+      recorded: this.history,
       found: () => undefined,
     });
     for (const event of this.history) interim.history(event);
