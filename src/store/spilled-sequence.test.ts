@@ -8,8 +8,8 @@ import { SpilledSequence } from './spilled-sequence.ts';
 const dir = mkdtempSync(join(tmpdir(), 'faultline-spill-'));
 afterAll(() => rmSync(dir, { recursive: true }));
 
-function filled<Item>(items: readonly Item[], inMemoryMax: number, folder = dir): SpilledSequence<Item> {
-  const sequence = new SpilledSequence<Item>(folder, inMemoryMax);
+function filled<Item>(items: readonly Item[], inMemoryMax: number, folder = dir, blockBytes?: number): SpilledSequence<Item> {
+  const sequence = new SpilledSequence<Item>(folder, inMemoryMax, blockBytes);
   for (const item of items) sequence.push(item);
   return sequence;
 }
@@ -17,8 +17,9 @@ function filled<Item>(items: readonly Item[], inMemoryMax: number, folder = dir)
 test('answers like an array, whatever its items and however few fit into memory', () => {
   const text = fc.oneof(fc.string(), fc.constantFrom(',\n', '\n', '\ud800', 'é', '😀'));
   const items = fc.array(fc.record({ text, number: fc.nat(5) }, { noNullPrototype: true }), { maxLength: 30, size: 'max' });
-  const property = fc.property(items, fc.integer({ min: 1, max: 20 }), fc.nat(5), (array, inMemoryMax, number) => {
-    const sequence = filled(array, inMemoryMax);
+  const blockSizes = fc.constantFrom(1, 40, 100, undefined);
+  const property = fc.property(items, fc.integer({ min: 1, max: 20 }), blockSizes, fc.nat(5), (array, inMemoryMax, blockBytes, number) => {
+    const sequence = filled(array, inMemoryMax, dir, blockBytes);
     const matches = (item: { number: number }) => item.number === number;
     expect(sequence.length).toBe(array.length);
     expect([...sequence]).toEqual(array);
@@ -30,7 +31,21 @@ test('answers like an array, whatever its items and however few fit into memory'
     expect(sequence.inMemory()).toEqual(array.length > inMemoryMax ? undefined : array);
     sequence.close();
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  fc.assert(property, { seed: 1, numRuns: 200 });
+});
+
+test('keeps fewer items in memory while they are long', () => {
+  const listsOf = (length: number) => Array.from({ length: 100 }, () => Array.from({ length }, () => 0));
+  // An item from the file is a copy.
+  const countKept = (lists: number[][]): number => {
+    const sequence = filled(lists, 40, dir, 1000);
+    const kept = lists.filter((list, index) => sequence.at(index) === list);
+    sequence.close();
+    return kept.length;
+  };
+  expect(countKept(listsOf(1))).toBeGreaterThan(30);
+  expect(countKept(listsOf(1000))).toBeLessThanOrEqual(4);
+  expect(countKept([...listsOf(1000), ...listsOf(1)])).toBeGreaterThan(30);
 });
 
 test('has no file that a kill could leave behind', () => {

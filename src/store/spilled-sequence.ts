@@ -1,17 +1,21 @@
 import { closeSync, openSync, readSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { GrowingSequence } from '../core/index.ts';
+import { firstIndex, type GrowingSequence } from '../core/index.ts';
 import { temporaryBeside, writeAll } from './files.ts';
 
 /** The default run fits into this many items, so it never needs the file. */
 const IN_MEMORY_MAX = 16_384;
 /** A quarter of the items in memory is written at a time. */
 const BLOCKS_IN_MEMORY = 4;
+/** Ordinary events fill less than half of this. With longer ones, like the reads of a large set, fewer items stay in memory. */
+const BLOCK_BYTES = 2 * 2 ** 20;
 const SEPARATOR = ',\n';
 const NEWLINE = 0x0a;
 
 /** Items in the file: JSON, with `SEPARATOR` between them. */
 interface Block {
+  /** The index of its first item. */
+  readonly start: number;
   readonly position: number;
   /** Where each item ends, in bytes from `position`. */
   readonly ends: Uint32Array;
@@ -25,26 +29,26 @@ interface Block {
 export class SpilledSequence<Item> implements GrowingSequence<Item> {
   readonly #dir: string;
   readonly #inMemoryMax: number;
-  readonly #blockLength: number;
+  readonly #blockBytes: number;
   readonly #blocks: Block[] = [];
   #recent: Item[] = [];
+  /** How many items may be in memory at the size of those that were last written. */
+  #recentMax: number;
+  #spilledCount = 0;
   #fd: number | undefined;
   #fileBytes = 0;
   #canSpill = true;
 
   /** `dir`: a folder on the disk that is to hold the file. */
-  constructor(dir: string, inMemoryMax: number = IN_MEMORY_MAX) {
+  constructor(dir: string, inMemoryMax: number = IN_MEMORY_MAX, blockBytes: number = BLOCK_BYTES) {
     this.#dir = dir;
     this.#inMemoryMax = inMemoryMax;
-    this.#blockLength = Math.ceil(inMemoryMax / BLOCKS_IN_MEMORY);
+    this.#blockBytes = blockBytes;
+    this.#recentMax = inMemoryMax;
   }
 
   get length(): number {
     return this.#spilledCount + this.#recent.length;
-  }
-
-  get #spilledCount(): number {
-    return this.#blocks.length * this.#blockLength;
   }
 
   /** All items, unless some are in the file. */
@@ -54,15 +58,16 @@ export class SpilledSequence<Item> implements GrowingSequence<Item> {
 
   push(item: Item): void {
     this.#recent.push(item);
-    if (this.#recent.length > this.#inMemoryMax && this.#canSpill) this.#spill();
+    while (this.#recent.length > this.#recentMax && this.#canSpill) this.#spill();
   }
 
   at(index: number): Item | undefined {
     const position = index < 0 ? this.length + index : index;
     if (position >= this.#spilledCount) return this.#recent[position - this.#spilledCount];
-    const block = this.#blocks[Math.floor(position / this.#blockLength)];
+    const following = firstIndex(this.#blocks.length, (i) => (this.#blocks[i]?.start ?? 0) > position);
+    const block = this.#blocks[following - 1];
     if (block === undefined) return undefined;
-    const inBlock = position % this.#blockLength;
+    const inBlock = position - block.start;
     const from = inBlock === 0 ? 0 : (block.ends[inBlock - 1] ?? 0) + SEPARATOR.length;
     return JSON.parse(this.#read(block.position + from, (block.ends[inBlock] ?? 0) - from));
   }
@@ -101,7 +106,8 @@ export class SpilledSequence<Item> implements GrowingSequence<Item> {
   }
 
   #spill(): void {
-    const lines = this.#recent.slice(0, this.#blockLength).map((item) => JSON.stringify(item));
+    const count = Math.ceil(this.#recentMax / BLOCKS_IN_MEMORY);
+    const lines = this.#recent.slice(0, count).map((item) => JSON.stringify(item));
     const bytes = Buffer.from(lines.join(SEPARATOR));
     try {
       this.#fd ??= openWithoutName(this.#dir);
@@ -110,9 +116,12 @@ export class SpilledSequence<Item> implements GrowingSequence<Item> {
       this.#canSpill = false;
       return;
     }
-    this.#blocks.push({ position: this.#fileBytes, ends: findEnds(bytes, lines.length) });
+    this.#blocks.push({ start: this.#spilledCount, position: this.#fileBytes, ends: findEnds(bytes, count) });
+    this.#spilledCount += count;
     this.#fileBytes += bytes.length;
-    this.#recent = this.#recent.slice(this.#blockLength);
+    this.#recent = this.#recent.slice(count);
+    const itemsInBlock = Math.ceil((count * this.#blockBytes) / bytes.length);
+    this.#recentMax = Math.min(this.#inMemoryMax, itemsInBlock * BLOCKS_IN_MEMORY);
   }
 
   #itemsOf({ position, ends }: Block): Item[] {
