@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import type { CheckContext, CheckerResult, HistoryEvent } from '../../src/core/index.ts';
+import { type CheckerResult, defined, type HistoryEvent, type Plan } from '../../src/core/index.ts';
 import { SpilledSequence } from '../../src/store/index.ts';
 import { makeFolder } from '../../src/test-resources.ts';
 import { eventualCheckers } from './checkers.ts';
@@ -12,7 +12,8 @@ afterAll(() => folder.remove());
 
 function check(name: string, history: readonly HistoryEvent[], recorded?: SpilledSequence<HistoryEvent>): CheckerResult {
   const checker = eventualCheckers.find((each) => each.name === name) ?? expect.fail();
-  const session = checker.open({ plan: { workload: {}, phases: { settleMs: 1000 } }, recorded } as CheckContext);
+  const plan = { workload: {}, phases: { settleMs: 1000 } } as Plan;
+  const session = checker.open({ plan, model: undefined, traced: false, found: () => {}, ...defined({ recorded }) });
   for (const event of history) {
     recorded?.push(event);
     session.history(event);
