@@ -1,7 +1,8 @@
 /**
- * npm run bench -- long-runs [--only growth,late-bug,speed,soak --minutes 1,10,100 --world simulated --against OTHER_CHECKOUT --pairs 3]
+ * npm run bench -- long-runs [--only growth,workloads,late-bug,speed,soak --minutes 1,10,100 --world simulated --against OTHER_CHECKOUT --pairs 3]
  *   growth    CPU time, disk and peak memory of a simulated default run of each of `--minutes`, as ratios to the first; the last page
  *             is opened in Chromium
+ *   workloads the same figures for each of `--workloads list-append,set,set-full`, for the first two of `--minutes` in `--world`
  *   late-bug  a default run of the second of `--minutes` in `--world`, whose nodes get a bug in its last tenth
  *   speed     with --against: operations in a CPU second of both builds, on `--plans 20` plans that the other build has stored
  *   soak      only if named: default runs of raft and etcd on real processes, side by side, for `--soak-minutes 60`
@@ -21,7 +22,8 @@ const SPEED_TARGET = 1.5;
 
 const { values: options } = parseArgs({
   options: {
-    only: { type: 'string', default: 'growth,late-bug,speed' },
+    only: { type: 'string', default: 'growth,workloads,late-bug,speed' },
+    workloads: { type: 'string', default: 'list-append,set,set-full' },
     minutes: { type: 'string', default: '1,10,100' },
     'soak-minutes': { type: 'string', default: '60' },
     world: { type: 'string', default: 'simulated' },
@@ -37,7 +39,7 @@ interface Measured {
   readonly peakBytes: number;
 }
 
-const parts = choose('only', options.only, ['growth', 'late-bug', 'speed', 'soak']);
+const parts = choose('only', options.only, ['growth', 'workloads', 'late-bug', 'speed', 'soak']);
 const lengths = options.minutes.split(',').map(parseMinutes);
 const [build, other] = chooseBuilds(options.against, undefined) as [Build, Build?];
 const folder = mkdtempSync(join(tmpdir(), 'faultline-bench-long-'));
@@ -45,6 +47,7 @@ let commandCount = 0;
 
 const results = [
   !parts.includes('growth') || (await measureGrowth()),
+  !parts.includes('workloads') || (await measureWorkloads()),
   !parts.includes('late-bug') || (await findLateBug()),
   !parts.includes('speed') || other === undefined || (await compareSpeed(other)),
   !parts.includes('soak') || (await soak(parseMinutes(options['soak-minutes']))),
@@ -54,24 +57,40 @@ if (isRight) for (const name of readdirSync(folder)) rmSync(join(folder, name), 
 finish(folder, isRight);
 
 async function measureGrowth(): Promise<boolean> {
+  const lastDir = await printGrowth(['--world', 'simulated'], lengths);
+  if (lastDir === undefined) return false;
+  console.log('targets: 10 times as long, at most 11 for CPU and disk and 1.5 for memory; 100 times as long, at most 3 for memory');
+  const page = join(lastDir, 'report.html');
+  const { readyMs } = await openings(page, 1);
+  console.log(`the last page has ${(statSync(page).size / MIB).toFixed(1)} MiB, and opens in ${readyMs.toFixed(0)} ms\n`);
+  return true;
+}
+
+async function measureWorkloads(): Promise<boolean> {
+  for (const workload of options.workloads.split(',')) {
+    console.log(`${workload}, ${options.world}:`);
+    if ((await printGrowth(['--world', options.world, '--workload', workload], lengths.slice(0, 2))) === undefined) return false;
+    console.log('target: 10 times as long, at most 3 for memory\n');
+  }
+  return true;
+}
+
+/** Prints a row for a run of each length. Returns the folder of the last run, or undefined if a run has the wrong outcome. */
+async function printGrowth(args: readonly string[], lengthsInMinutes: readonly number[]): Promise<string | undefined> {
   const rows: string[][] = [];
   let first: readonly number[] | undefined;
   let last: RunSummary | undefined;
-  for (const minutes of lengths) {
-    const { runs, cpuSeconds, peakBytes } = await measure(build, ['--world', 'simulated', '--seed', '1', ...timeLimit(minutes)]);
+  for (const minutes of lengthsInMinutes) {
+    const { runs, cpuSeconds, peakBytes } = await measure(build, [...args, '--seed', '1', ...timeLimit(minutes)]);
     last = runs[0];
-    if (last?.dir === undefined || last.outcome === 'broken' || last.outcome === 'violation') return false;
+    if (last?.dir === undefined || last.outcome === 'broken' || last.outcome === 'violation') return undefined;
     const figures = [cpuSeconds, bytesIn(last.dir) / MIB, peakBytes / MIB];
     first ??= figures;
     const cells = figures.map((figure, i) => `${figure.toFixed(0)} (${(figure / (first?.[i] ?? 1)).toFixed(2)})`);
     rows.push([String(minutes), last.outcome, String(last.ops.ok), String(last.faults.length), ...cells]);
   }
   printTable(['minutes', 'outcome', 'operations', 'faults', 'CPU s', 'disk MiB', 'memory MiB'], rows);
-  console.log('targets: 10 times as long, at most 11 for CPU and disk and 1.5 for memory; 100 times as long, at most 3 for memory');
-  const page = join(last?.dir ?? '', 'report.html');
-  const { readyMs } = await openings(page, 1);
-  console.log(`the last page has ${(statSync(page).size / MIB).toFixed(1)} MiB, and opens in ${readyMs.toFixed(0)} ms\n`);
-  return true;
+  return last?.dir;
 }
 
 async function findLateBug(): Promise<boolean> {
@@ -123,21 +142,27 @@ async function soak(minutes: number): Promise<boolean> {
   return (await Promise.all(['raft', 'etcd'].map(soakSystem))).every(Boolean);
 }
 
-/** Runs `faultline run`. The figures are those of its own process, with all threads, but without real nodes. */
+/** Runs `faultline run`. The CPU time is the sum of its own processes, without real nodes, and the memory is that of the largest. */
 async function measure(which: Build, args: readonly string[]): Promise<Measured> {
   commandCount += 1;
   const dir = join(folder, String(commandCount));
   mkdirSync(dir);
-  const usageFile = join(dir, 'usage.json');
+  const usageFile = join(dir, 'usage.jsonl');
   const summaryFile = join(dir, 'summary.json');
-  const write = `writeFileSync(${JSON.stringify(usageFile)}, JSON.stringify(process.resourceUsage()))`;
-  const atExit = `import { writeFileSync } from 'node:fs'; process.on('exit', () => ${write});`;
+  const atExit = `
+    import { appendFileSync } from 'node:fs';
+    import { isMainThread } from 'node:worker_threads';
+    const write = () => appendFileSync(${JSON.stringify(usageFile)}, JSON.stringify(process.resourceUsage()) + '\\n');
+    if (isMainThread) process.on('exit', write);`;
   const command = ['run', ...args, '--results', dir, '--reporter', `json=${summaryFile}`];
   const { exitCode, all } = await faultline(which, command, ['--import', `data:text/javascript,${encodeURIComponent(atExit)}`]);
   if (exitCode === undefined || exitCode === 254) refuse(`faultline ${command.join(' ')} failed:\n${all}`);
-  const usage: NodeJS.ResourceUsage = JSON.parse(readFileSync(usageFile, 'utf8'));
+  const lines = readFileSync(usageFile, 'utf8').trim().split('\n');
+  const usages = lines.map((line): NodeJS.ResourceUsage => JSON.parse(line));
+  const cpuSeconds = usages.reduce((sum, { userCPUTime, systemCPUTime }) => sum + (userCPUTime + systemCPUTime) / 1e6, 0);
+  const peakBytes = Math.max(...usages.map(({ maxRSS }) => maxRSS * 1024));
   const { runs }: CampaignSummary = JSON.parse(readFileSync(summaryFile, 'utf8'));
-  return { runs, cpuSeconds: (usage.userCPUTime + usage.systemCPUTime) / 1e6, peakBytes: usage.maxRSS * 1024 };
+  return { runs, cpuSeconds, peakBytes };
 }
 
 function bytesIn(dir: string): number {

@@ -75,8 +75,8 @@ export const otherRuns: Readonly<Record<string, TinyRun>> = {
   coverage: { args: ['--seeds=2'], prints: /snapshots\.ts:\d+ .*2 seeds: \d+ blocks/s },
   report: { args: ['--operations=1000', '--only-build'], prints: /1,000 operations: [\d.]+ MB/ },
   'long-runs': {
-    args: ['--minutes=0.05,0.1', '--plans=1', '--pairs=1', `--against=${root}`],
-    prints: /\| 0\.1 \|.*opens in \d+ ms.*a bug from 5 s.*[\d.]+ times as many/s,
+    args: ['--minutes=0.05,0.1', '--workloads=list-append', '--plans=1', '--pairs=1', `--against=${root}`],
+    prints: /\| 0\.1 \|.*opens in \d+ ms.*list-append, simulated:.*\| 0\.1 \|.*a bug from 5 s.*[\d.]+ times as many/s,
     mayMissBug: true,
   },
   merge: { args: ['--shards=2', '--runs=100', '--samples=2'], prints: /[\d.]+ times as long\n.*200/s },
