@@ -371,9 +371,9 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
     isIsolated: (node, id) =>
       steps.some((other) => {
-        if (other.id === id || other.affected?.includes(node) !== true) return false;
-        const { kind, endedAtMs = Infinity } = other.report();
-        return faults[kind]?.isolates === true && cluster.clock.now() < endedAtMs + ISOLATION_OUTLASTS_MS;
+        if (other.id === id || faults[other.kind]?.isolates !== true || other.affected?.includes(node) !== true) return false;
+        const { endedAtMs = Infinity } = other.report();
+        return cluster.clock.now() < endedAtMs + ISOLATION_OUTLASTS_MS;
       }),
   } satisfies Partial<StepContext>;
 }

@@ -109,6 +109,10 @@ export class Step {
     return this.#resolved?.affected;
   }
 
+  get kind(): string {
+    return this.#step.kind;
+  }
+
   /** Called when the phase begins: waits for the step's trigger. */
   arm(): void {
     // A drawn fault is injected in any case: its message only lets it begin earlier.

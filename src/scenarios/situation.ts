@@ -3,6 +3,7 @@
  * application, it ends after a share of the failover time, and nothing is looked for.
  */
 import type { FullScenarioContext, InjectedFault, NodeId, ScenarioCluster, ScenarioSteps } from '../system/index.ts';
+import { faultsWithIds } from './evidence.ts';
 
 /** Returns what is still missing, as a clause. Undefined if the evidence is there. */
 export type Evidence = () => string | undefined;
@@ -136,9 +137,7 @@ export class Situation {
   /** How many messages or syncs these faults have met so far. */
   affectedCount(faults: readonly (string | InjectedFault | undefined)[]): number {
     const ids = faults.flatMap((fault) => (typeof fault === 'object' ? fault.id : (fault ?? [])));
-    const { view } = this.#context;
-    const reports = view.faultsWithIds?.(ids) ?? view.faults().filter(({ report }) => ids.includes(report.id));
-    return reports.reduce((sum, { report }) => {
+    return faultsWithIds(ids, this.#context.view).reduce((sum, { report }) => {
       const { affected = 0, delayed = 0 } = Object(report.effect);
       return sum + affected + delayed;
     }, 0);

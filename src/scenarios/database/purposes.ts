@@ -8,6 +8,7 @@ import type {
   ServiceView,
   SystemFaultView,
 } from '../../system/index.ts';
+import { faultsWithIds } from '../evidence.ts';
 
 const DOWN_MS = 20;
 
@@ -66,6 +67,10 @@ export function* restartAll(service: ServiceView, context: FullScenarioContext):
 /** The nodes that have taken one of the runner's repeated snapshots, requested after this time. */
 export function nodesWithSnapshot(sinceMs: number, view: FullScenarioView): NodeId[] {
   const fromMs = view.activity.loadFromMs + sinceMs;
-  const byNode = view.faults().flatMap(({ report }) => Object.entries<number[]>(Object(report.effect).doneAtMs ?? {}));
+  // Those of earlier scenarios have ended.
+  const current = view.steps().findLast(({ everyMs }) => everyMs !== undefined);
+  const byNode = faultsWithIds(current === undefined ? [] : [current.id], view).flatMap(({ report }) =>
+    Object.entries<number[]>(Object(report.effect).doneAtMs ?? {}),
+  );
   return [...new Set(byNode.flatMap(([node, timesMs]) => (timesMs.some((atMs) => atMs >= fromMs) ? node : [])))];
 }
