@@ -48,12 +48,16 @@ describe.skipIf(!hasLab('ssh'))('a node that its manager restarts', () => {
     await expect.poll(() => readResult('history.jsonl').includes(text), { timeout: 60_000, interval: 50 }).toBe(true);
   }
 
-  /** The run looks at each process when its first fault begins, and an end that this look finds came before the fault. */
   async function duringPartition(keys: object, ...args: string[]) {
     const run = await startRun(keys, { nemesis: { schedule: [partition] } }, 'fault-begin', ...args);
+    await untilPartitioned();
+    return run;
+  }
+
+  /** The run looks at each process when its first fault begins, and an end that this look finds came before the fault. */
+  async function untilPartitioned(): Promise<void> {
     await until('the partition', async () => (await damageOn(lab, 'n1')) === 'partition');
     await until('the look at n2', async () => !(await lab.on('n2', 'ls /run/faultline')).includes('.pid'));
-    return run;
   }
 
   const log = (node: string, line: string) => lab.on(node, `echo '${line}' >> /run/node.log`);
@@ -103,6 +107,7 @@ describe.skipIf(!hasLab('ssh'))('a node that its manager restarts', () => {
     it.for(['kill', 'pause'])('gets a %s that has met it without a process', async (kind) => {
       const schedule = [partition, { kind, target: 'n2', at: '5s', for: '1s' }];
       const { ended } = await startRun(declared, { timeLimit: '10s', nemesis: { schedule } }, 'fault-begin');
+      await untilPartitioned();
       await hold('n2');
       await untilRecorded(`"kind":"${kind}"`);
       await release('n2');
@@ -114,6 +119,7 @@ describe.skipIf(!hasLab('ssh'))('a node that its manager restarts', () => {
     it('takes a kill as part of an outage that outlasts the wait', async () => {
       const schedule = [partition, { kind: 'kill', target: 'n2', at: '5s', for: '1s' }];
       const { ended } = await startRun(declared, { timeLimit: '7s', nemesis: { schedule } }, 'fault-begin');
+      await untilPartitioned();
       await hold('n2');
       const { code, stdout } = await ended;
       expect(code, stdout).toBe(0);
