@@ -28,8 +28,3 @@ export function brokenOn(link: LinkView, { broken }: RecordedFault): RecordedFau
 export function labelWithLoad({ label, okCount }: RecordedFault): string {
   return `${label}, after ${okCount.toLocaleString('en-US')} acknowledged ${okCount === 1 ? 'operation' : 'operations'}`;
 }
-
-/** A view that a test has built may lack the quick way. */
-export function faultsWithIds(ids: readonly string[], view: FullScenarioView): RecordedFault[] {
-  return view.faultsWithIds?.(ids) ?? view.faults().filter(({ report }) => ids.includes(report.id));
-}

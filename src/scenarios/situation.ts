@@ -2,8 +2,15 @@
  * Follows whether the situation of a scenario arises. From edition 2 on, a step ends at its evidence. In edition 1, and for a service of an
  * application, it ends after a share of the failover time, and nothing is looked for.
  */
-import type { FullScenarioContext, InjectedFault, NodeId, ScenarioCluster, ScenarioSteps } from '../system/index.ts';
-import { faultsWithIds } from './evidence.ts';
+import type {
+  FullScenarioContext,
+  FullScenarioView,
+  InjectedFault,
+  NodeId,
+  RecordedFault,
+  ScenarioCluster,
+  ScenarioSteps,
+} from '../system/index.ts';
 
 /** Returns what is still missing, as a clause. Undefined if the evidence is there. */
 export type Evidence = () => string | undefined;
@@ -167,4 +174,9 @@ function atLeast(wanted: number, count: () => number, noun: string, fate: string
     if (seen >= wanted) return undefined;
     return seen === 0 ? `no ${noun} was ${fate} in time` : `only ${seen} of ${wanted} ${noun}s were ${fate} in time`;
   };
+}
+
+/** A view that a test has built may lack the quick way. */
+export function faultsWithIds(ids: readonly string[], view: FullScenarioView): RecordedFault[] {
+  return view.faultsWithIds?.(ids) ?? view.faults().filter(({ report }) => ids.includes(report.id));
 }

@@ -8,7 +8,7 @@ import type {
   ServiceView,
   SystemFaultView,
 } from '../../system/index.ts';
-import { faultsWithIds } from '../evidence.ts';
+import { faultsWithIds } from '../situation.ts';
 
 const DOWN_MS = 20;
 

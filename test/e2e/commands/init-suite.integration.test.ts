@@ -18,9 +18,9 @@ it('passes with correct nodes, and gives no advice about a module that the proje
 const simFaults = (file: string, seeds: string) =>
   runCli(folder.path, 'sim', `store/${file}`, '--grep', 'faults', '--jobs', '1', '--seeds', seeds);
 
-// Seed 2 has no recovery to measure, and the load of seed 28 is too small for `minOk`.
+// Seed 61 has no recovery to measure, and the load of seed 37 is too small for `minOk`.
 it('keeps its limits in `sim`, and names those that do not fit a seed', async () => {
-  const { code, stdout } = await simFaults('faultline.yaml', '1,2,28');
+  const { code, stdout } = await simFaults('faultline.yaml', '1,37,61');
   expect({ code, stdout }).toMatchObject({ code: 0, stdout: expect.stringMatching(/(?: {2}✓ .* allowed\n){5}/) });
   expect(stdout.replaceAll(/\s+/g, ' ')).toContain('recovery in 2 seeds, min-ok in 1 seed');
 });
