@@ -100,10 +100,11 @@ export function simPreset(options: SimPresetOptions): SimPreset {
   async function keepFolder(index: number, run: RunSummary, root: string): Promise<RunResult> {
     const job = jobAt(index);
     const commands = defined({ reproduce: replaysKeptRuns === true ? undefined : reproduce(job), scenarioBase: scenarioBase?.(job) });
-    const again = { ...job, keep: { run, root, ...commands } };
-    const isBuiltIn = entries[job.entry]?.system.from === undefined;
+    const { plan, system } = runner.expand(job);
+    const again = { ...job, keep: { plan, run, root, ...commands } };
+    const isBuiltIn = plan.system.from === undefined;
     const inThread = isBuiltIn ? await threads.runFirst?.(again) : undefined;
-    return inThread ?? (await inNewTask(runner.expand(job).system, () => runner.run(again)));
+    return inThread ?? (await inNewTask(system, () => runner.run(again)));
   }
 
   /** Nearly all seeds have the same checker results: equal ones are stored once, so that memory use stays constant. */

@@ -15,7 +15,7 @@ import {
 import { leadingFinding } from '../../findings/index.ts';
 import { explainFailure, quote } from '../../report/index.ts';
 import type { Expansion, SimulatedRun } from '../../run/index.ts';
-import { builtInSystems, openCheckers, simulateRun, summarize } from '../../run/index.ts';
+import { builtInSystems, openCheckers, resolvePlan, simulateRun, summarize } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawPlan, type ExploreStrategy, type Fixed, type SeedStrategies, strategyOfSeed } from '../explore/index.ts';
 
@@ -43,6 +43,8 @@ export interface SimJob {
 }
 
 export interface KeepRequest extends Pick<KeepOptions, 'run' | 'root' | 'scenarioBase'> {
+  /** As the campaign has drawn it. */
+  readonly plan: Plan;
   /** The command that repeats the run. Default: a replay of its folder. */
   readonly reproduce?: string;
 }
@@ -72,7 +74,7 @@ export class SeedRunner {
 
   /** Any error makes the seed `broken`. Writes files only for `keep`. */
   run(job: SimJob): SeedResult {
-    if (job.keep !== undefined) return this.#keep(job, job.keep);
+    if (job.keep !== undefined) return this.#keep(job.keep);
     const startMs = performance.now();
     const { entries, stopOnViolation = false, repeats = 0 } = this.#subject;
     try {
@@ -88,7 +90,7 @@ export class SeedRunner {
   }
 
   /** The result has a `failure` if the folder cannot be written, or if the run differs from the first. */
-  #keep(job: SimJob, { reproduce, ...request }: KeepRequest): SeedResult {
+  #keep({ plan, reproduce, ...request }: KeepRequest): SeedResult {
     const resultOf = (run: RunSummary, problem: FaultlineError | undefined): SeedResult => ({
       run,
       ...(problem !== undefined && { failure: { code: problem.code, message: problem.message } }),
@@ -97,7 +99,7 @@ export class SeedRunner {
     });
     try {
       const commandFor = (dir = ''): string => reproduce ?? `npx faultline replay ${quote(dir)}`;
-      const { run, problem } = keepRun({ ...request, expansion: this.expand(job), reproduce: commandFor });
+      const { run, problem } = keepRun({ ...request, expansion: resolvePlan(plan, this.#systems), reproduce: commandFor });
       return resultOf(run, problem);
     } catch (error) {
       if (!(error instanceof FaultlineError)) throw error;

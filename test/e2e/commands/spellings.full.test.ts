@@ -44,7 +44,8 @@ it('groups the help of run, and says that a system may be YAML', async () => {
 });
 
 it('simulates consecutive new seeds while the budget lasts', async () => {
-  const { code, stdout } = await runCli(folder.path, 'sim', '--bug', 'stale-read', '--budget', '9m', '--bail', '2', '--reporter', 'json');
+  // The first ten run in the order of their cost.
+  const { code, stdout } = await runCli(folder.path, 'sim', '--bug', 'stale-read', '--budget', '9m', '--bail', '12', '--reporter', 'json');
   const seeds = (JSON.parse(stdout) as CampaignSummary).runs.map(({ seed }) => seed);
   expect(code).toBe(1);
   expect(seeds.length).toBeGreaterThan(1);

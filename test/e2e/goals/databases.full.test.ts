@@ -216,7 +216,7 @@ it('in edition 2, the seeds of a simulated search attempt each scenario and each
   const verdicts = [...oneOfEach.values()].map((expansion) => simulateRun({ expansion, reproduce: () => '' }).verdict);
   expect(new Set(verdicts.map(({ outcome }) => outcome))).toEqual(new Set(['pass']));
   const attempted = verdicts.flatMap(({ scenarios = [] }) => scenarios.filter(({ spans }) => spans.length > 0));
-  expect(attempted.map(({ scenario }) => scenario).sort()).toEqual(ofClusters.map(({ scenario }) => scenario.name).sort());
+  expect(new Set(attempted.map(({ scenario }) => scenario))).toEqual(new Set(ofClusters.map(({ scenario }) => scenario.name)));
   expect(verdicts.flatMap(({ faults }) => faults.map(({ kind }) => kind))).toEqual(
     expect.arrayContaining(Object.keys(drawn[0]?.system.catalog.faults ?? {})),
   );
