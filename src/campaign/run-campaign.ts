@@ -5,11 +5,12 @@
 import { basename } from 'node:path';
 import { FaultlineError, type Ms, type Outcome, type RunName, type RunSummary, type RunVerdict, worldNamed } from '../core/index.ts';
 import { causeOfFailure, plural } from '../report/index.ts';
-import { catchingUncaught, requireEnvironment, Secrets, whyRepeatAlone } from '../run/index.ts';
+import { catchingUncaught, inNewTask, requireEnvironment, Secrets, whyRepeatAlone } from '../run/index.ts';
 import { removeRuns } from '../store/index.ts';
 import { type CountedCampaign, CountedRuns, type CountOptions, type RunResult } from './campaign-result.ts';
 import { type RunPosition, runPosition } from './planned-runs.ts';
 import { schedule, type Task } from './schedule.ts';
+import { keepRun } from './sim/seed-runner.ts';
 import { type Attempt, openPlanPool, type PlanPoolOptions, type RunObserver } from './workers/plan-worker.ts';
 import type { Pool } from './workers/pool.ts';
 
@@ -25,9 +26,7 @@ export interface CampaignOptions extends PlanPoolOptions, CountOptions {
    * then does not depend on the number of jobs.
    */
   readonly countsInOrder?: boolean;
-  /** For a pool that writes no folders: simulates a failing run again, to keep its folder. A `failure` breaks the campaign. */
-  readonly keepFolder?: (index: number, run: RunSummary, root: string) => Promise<RunResult>;
-  /** How many runs may get a folder in this way. */
+  /** For a pool that writes no folders: so many failing runs are simulated again, to keep theirs. */
   readonly keptRunsMax?: number;
   /** After this time no run is added, and only a repeat begins. Added runs that have not begun by then are not missing. */
   readonly budgetMs?: Ms | undefined;
@@ -232,11 +231,18 @@ class Campaign {
   }
 
   async #keepFolder(index: number, run: RunSummary): Promise<RunSummary> {
-    const { keepFolder, root } = this.#options;
+    const { runs, root } = this.#options;
     this.#keptCount += 1;
-    const kept = await keepFolder?.(index, run, root);
-    if (kept?.failure !== undefined) this.#counted.failure ??= new FaultlineError(kept.failure.code, kept.failure.message);
-    return kept?.run ?? run;
+    try {
+      const { expansion, reproduce, scenarioBase } = runs.at(index);
+      const kept = await inNewTask(expansion.system, () => keepRun({ expansion, run, root, reproduce, scenarioBase }));
+      this.#counted.failure ??= kept.problem;
+      return kept.run;
+    } catch (error) {
+      if (!(error instanceof FaultlineError)) throw error;
+      this.#counted.failure ??= error;
+      return run;
+    }
   }
 
   /** Why the campaign ends after this run. `outcome`: how the run has counted. */

@@ -69,3 +69,4 @@ export { busyJobsOf, type JobLimit, jobLimitOf, spawnHarness, whyRepeatAlone } f
 export { type SimulatedRun, type SimulatedRunOptions, simulateRun } from './simulated-run.ts';
 export { skippedPhases } from './skipped-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';
+export { deferOptimization } from './v8-flags.ts';

@@ -12,6 +12,16 @@ export function limitInlining(): void {
   isInliningLimited = true;
 }
 
+/**
+ * Until the returned function is called, V8 optimizes only the hottest functions. A search that ends within seconds would not earn back the
+ * optimization of the others. Only the V8 of Node 20 has this flag, and another one would print an error.
+ */
+export function deferOptimization(): () => void {
+  if (!process.versions.v8.startsWith('11.3.')) return () => {};
+  setFlagsFromString('--ticks-before-optimization=30');
+  return () => setFlagsFromString('--ticks-before-optimization=3');
+}
+
 /** V8 lets the heap grow to four times its live size before it collects. Most of a long run's memory would then be garbage. */
 export function limitHeapGrowth(): void {
   setFlagsFromString('--heap-growing-percent=50');

@@ -1,6 +1,6 @@
 /** The options of `runCampaign` that make a campaign of `sim`: each seed has one run for each entry, and threads simulate them. */
 import { defined, type Ms, type RunSummary, type Systems } from '../../core/index.ts';
-import { inNewTask } from '../../run/index.ts';
+import { quote } from '../../report/index.ts';
 import type { RunResult } from '../campaign-result.ts';
 import type { PlannedRun, PlannedRuns } from '../planned-runs.ts';
 import type { CampaignOptions } from '../run-campaign.ts';
@@ -50,8 +50,9 @@ export function simPreset(options: SimPresetOptions): SimPreset {
   const runner = new SeedRunner(subject, systems);
   runner.requireRunnable(seeds[0] ?? 1);
   const plansOf = (seed: number) => entries.map((_, entry) => runner.expand({ seed, entry }));
-  const firstSeeds = options.ordersByCost === true ? cheapFirst(seeds, plansOf) : [];
-  const threads = openPool({ jobs, subject, ...defined({ startsWithOne }) });
+  const first = options.ordersByCost === true ? cheapFirst(seeds, plansOf) : undefined;
+  const ownRunner = first?.suitMainThread === true ? runner : undefined;
+  const threads = openPool({ jobs, subject, ...defined({ startsWithOne, ownRunner }) });
   const knownCheckers = new Map<string, RunSummary['checkers']>();
   const runs: PlannedRuns = {
     count: () => seeds.length * entries.length,
@@ -62,7 +63,8 @@ export function simPreset(options: SimPresetOptions): SimPreset {
     },
     at(index) {
       const job = jobAt(index);
-      return { expansion: runner.expand(job), reproduce: () => reproduce(job), scenarioBase: scenarioBase?.(job) };
+      const commandFor = (dir = ''): string => (replaysKeptRuns === true ? `npx faultline replay ${quote(dir)}` : reproduce(job));
+      return { expansion: runner.expand(job), reproduce: commandFor, scenarioBase: scenarioBase?.(job) };
     },
     extend: budgetMs === undefined ? undefined : () => seeds.push((seeds.at(-1) ?? 0) + 1),
   };
@@ -73,7 +75,6 @@ export function simPreset(options: SimPresetOptions): SimPreset {
     runsAheadMax: jobs * (budgetMs === undefined ? SEEDS_AHEAD_MAX : BUDGET_SEEDS_AHEAD_MAX),
     countsInOrder: true,
     keptRunsMax: KEPT_RUNS_MAX,
-    keepFolder,
     tallyRules: rulesOfSim,
     budgetMs,
     finishesPlanned: true,
@@ -83,7 +84,7 @@ export function simPreset(options: SimPresetOptions): SimPreset {
 
   function jobAt(index: number): SimJob {
     const position = Math.floor(index / entries.length);
-    return { seed: firstSeeds[position] ?? seeds[position] ?? 0, entry: index % entries.length };
+    return { seed: first?.seeds[position] ?? seeds[position] ?? 0, entry: index % entries.length };
   }
 
   async function run({ index }: Attempt): Promise<RunResult | undefined> {
@@ -91,20 +92,6 @@ export function simPreset(options: SimPresetOptions): SimPreset {
     const result = await threads.run(job);
     if (result === undefined) return undefined;
     return { ...result, run: { ...result.run, checkers: shared(result.run.checkers), reproduce: reproduce(job) } };
-  }
-
-  /**
-   * A thread has optimized its code by now, and so repeats the run sooner than this one. But a user's module may carry state from one seed to
-   * the next, which shows only where those seeds have not run.
-   */
-  async function keepFolder(index: number, run: RunSummary, root: string): Promise<RunResult> {
-    const job = jobAt(index);
-    const commands = defined({ reproduce: replaysKeptRuns === true ? undefined : reproduce(job), scenarioBase: scenarioBase?.(job) });
-    const { plan, system } = runner.expand(job);
-    const again = { ...job, keep: { plan, run, root, ...commands } };
-    const isBuiltIn = plan.system.from === undefined;
-    const inThread = isBuiltIn ? await threads.runFirst?.(again) : undefined;
-    return inThread ?? (await inNewTask(system, () => runner.run(again)));
   }
 
   /** Nearly all seeds have the same checker results: equal ones are stored once, so that memory use stays constant. */

@@ -13,9 +13,9 @@ import {
   storedDataGoals,
 } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
-import { explainFailure, quote } from '../../report/index.ts';
+import { explainFailure } from '../../report/index.ts';
 import type { Expansion, SimulatedRun } from '../../run/index.ts';
-import { builtInSystems, openCheckers, resolvePlan, simulateRun, summarize } from '../../run/index.ts';
+import { builtInSystems, openCheckers, simulateRun, summarize } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawPlan, type ExploreStrategy, type Fixed, type SeedStrategies, strategyOfSeed } from '../explore/index.ts';
 
@@ -38,15 +38,6 @@ export interface SimJob {
   readonly seed: number;
   /** Index into the subject's entries. */
   readonly entry: number;
-  /** The seed has failed, and runs once more to keep its folder. */
-  readonly keep?: KeepRequest;
-}
-
-export interface KeepRequest extends Pick<KeepOptions, 'run' | 'root' | 'scenarioBase'> {
-  /** As the campaign has drawn it. */
-  readonly plan: Plan;
-  /** The command that repeats the run. Default: a replay of its folder. */
-  readonly reproduce?: string;
 }
 
 /** Runs seeds of a subject, in the main thread or in a worker. */
@@ -72,9 +63,8 @@ export class SeedRunner {
     return drawPlan(entry, seed, strategyOfSeed(strategies, seed), fixed, this.#systems);
   }
 
-  /** Any error makes the seed `broken`. Writes files only for `keep`. */
+  /** Any error makes the seed `broken`. Writes no files. */
   run(job: SimJob): SeedResult {
-    if (job.keep !== undefined) return this.#keep(job.keep);
     const startMs = performance.now();
     const { entries, stopOnViolation = false, repeats = 0 } = this.#subject;
     try {
@@ -86,24 +76,6 @@ export class SeedRunner {
       return { ...result, ...defined({ earliest, again }), tookMs: performance.now() - startMs };
     } catch (error) {
       return brokenSeed(job.seed, entries[job.entry]?.name ?? '', error);
-    }
-  }
-
-  /** The result has a `failure` if the folder cannot be written, or if the run differs from the first. */
-  #keep({ plan, reproduce, ...request }: KeepRequest): SeedResult {
-    const resultOf = (run: RunSummary, problem: FaultlineError | undefined): SeedResult => ({
-      run,
-      ...(problem !== undefined && { failure: { code: problem.code, message: problem.message } }),
-      eventCount: 0,
-      virtualMs: 0,
-    });
-    try {
-      const commandFor = (dir = ''): string => reproduce ?? `npx faultline replay ${quote(dir)}`;
-      const { run, problem } = keepRun({ ...request, expansion: resolvePlan(plan, this.#systems), reproduce: commandFor });
-      return resultOf(run, problem);
-    } catch (error) {
-      if (!(error instanceof FaultlineError)) throw error;
-      return resultOf(request.run, error);
     }
   }
 

@@ -63,20 +63,6 @@ it('rejects waiting and later jobs if a worker cannot start', async () => {
   await expect(pool.run('b')).rejects.toThrow('no memory');
 });
 
-it('runs an urgent job before those that wait, also beyond its limit', async () => {
-  const { openWorker, begun, end } = heldJobs();
-  const pool = openPool(() => 1, openWorker);
-  const [a, b, c] = ['a', 'b', 'c'].map(pool.run);
-  await until('the first job', () => begun().length > 0);
-  const urgent = pool.runFirst('urgent');
-  pool.limit(2);
-  for (const job of ['a', 'urgent', 'b']) {
-    await until(job, () => begun().at(-1) === job);
-    end(job);
-  }
-  expect(await Promise.all([a, urgent, b, c])).toEqual(['a ended', 'urgent ended', 'b ended', undefined]);
-});
-
 it('begins a job that waits when it has grown', async () => {
   const { openWorker, begun } = heldJobs();
   let size = 1;

@@ -13,8 +13,6 @@ export interface Pool<Job, Result> {
 }
 
 export interface WorkerPool<Job, Result> extends Pool<Job, Result> {
-  /** Like `run`, but the job goes before all that wait, and `limit` neither counts nor skips it. */
-  runFirst(job: Job): Promise<Result | undefined>;
   /** Skips the jobs beyond the limit, and finds workers for the others. The pool calls it whenever a job is added or ends. */
   feed(): void;
 }
@@ -29,7 +27,7 @@ export interface PoolWorker<Job, Result> {
 }
 
 interface Request<Job, Result> {
-  /** In the order of the calls of `run`, from 0. It is -1 for `runFirst`. */
+  /** In the order of the calls, from 0. */
   readonly position: number;
   readonly job: Job;
   resolve(result: Result | undefined): void;
@@ -45,18 +43,11 @@ export function openPool<Job, Result>(size: () => number, openWorker: () => Pool
   let startingCount = 0;
   let allowedCount = Number.POSITIVE_INFINITY;
   let failure: unknown;
-  return { run, runFirst, limit, feed, close };
+  return { run, limit, feed, close };
 
   function run(job: Job): Promise<Result | undefined> {
     return new Promise((resolve, reject) => {
       waiting.push({ position: requestCount++, job, resolve, reject });
-      feed();
-    });
-  }
-
-  function runFirst(job: Job): Promise<Result | undefined> {
-    return new Promise((resolve, reject) => {
-      waiting.unshift({ position: -1, job, resolve, reject });
       feed();
     });
   }

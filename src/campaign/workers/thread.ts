@@ -1,10 +1,13 @@
-/** Workers that simulate seeds. Each is a thread (`thread-main.ts`) that loads the code once and draws the plans itself. */
+/**
+ * Workers that simulate seeds. Each is a thread (`thread-main.ts`) that loads the code once and draws the plans itself. The main thread has
+ * loaded that code already, so it may stand in for the first of them.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { FaultlineError, type Ms, packageUrl, toError } from '../../core/index.ts';
-import { prepareWorkers } from '../../run/index.ts';
-import { brokenSeed, type SeedResult, type SimJob, type SimSubject } from '../sim/seed-runner.ts';
-import { openPool, type Pool, type PoolWorker, type WorkerPool } from './pool.ts';
+import { deferOptimization, prepareWorkers } from '../../run/index.ts';
+import { brokenSeed, type SeedResult, type SeedRunner, type SimJob, type SimSubject } from '../sim/seed-runner.ts';
+import { openPool, type Pool, type PoolWorker } from './pool.ts';
 
 /** A thread that dies costs at most one seed, and is replaced. After more than this many deaths the pool fails. */
 const DEATHS_MAX = 20;
@@ -14,15 +17,19 @@ const YOUNG_GENERATION_MIB = 96;
 const WARM_UP_CPU_MS: Ms = 5000;
 const WARM_UP_POLL_MS: Ms = 100;
 
-export type SeedPool = Pool<SimJob, SeedResult> & Partial<Pick<WorkerPool<SimJob, SeedResult>, 'runFirst'>>;
+export type SeedPool = Pool<SimJob, SeedResult>;
 
 export interface SeedPoolOptions {
   /** The number of threads. */
   readonly jobs: number;
   /** The other threads start only if the campaign outlasts the warm-up of the first. */
   readonly startsWithOne?: boolean;
+  /** With `startsWithOne`: runs the seeds of the warm-up in this thread. */
+  readonly ownRunner?: SeedRunner;
   readonly subject: SimSubject;
 }
+
+type ThreadWorker = Required<PoolWorker<SimJob, SeedResult>>;
 
 export interface ThreadStart {
   readonly subject: SimSubject;
@@ -30,20 +37,41 @@ export interface ThreadStart {
   readonly hasBegun: Int32Array;
 }
 
-export function openThreadPool({ jobs, startsWithOne = false, subject }: SeedPoolOptions): SeedPool {
+export function openThreadPool({ jobs, startsWithOne = false, ownRunner, subject }: SeedPoolOptions): SeedPool {
   prepareWorkers();
   const deaths = { count: 0 };
-  let size = startsWithOne ? 1 : jobs;
-  const pool = openPool(
-    () => size,
-    () => threadWorker(subject, deaths),
-  );
-  if (size < jobs)
+  let isWarmingUp = startsWithOne;
+  const pool = openPool(() => (isWarmingUp ? 1 : jobs), openWorker);
+  if (isWarmingUp) {
+    const resumeOptimization = deferOptimization();
     afterWarmUp(() => {
-      size = jobs;
+      resumeOptimization();
+      isWarmingUp = false;
       pool.feed();
     });
+  }
   return pool;
+
+  function openWorker(): PoolWorker<SimJob, SeedResult> {
+    const thread = threadWorker(subject, deaths);
+    // Beside other threads, this one must be free to hand out their seeds.
+    return ownRunner === undefined ? thread : withStandIn(thread, ownRunner, () => isWarmingUp);
+  }
+}
+
+/** While `standsIn` holds, `runner` simulates the seeds in this thread, and `thread` does not start. */
+function withStandIn(thread: ThreadWorker, runner: SeedRunner, standsIn: () => boolean): PoolWorker<SimJob, SeedResult> {
+  let runsHere = false;
+  return {
+    async start() {
+      // Timers and signals get their turn, and the campaign counts the last result.
+      await setImmediate();
+      runsHere = standsIn();
+      if (!runsHere) await thread.start();
+    },
+    run: async (job, signal) => (runsHere ? runner.run(job) : await thread.run(job, signal)),
+    close: thread.close,
+  };
 }
 
 function afterWarmUp(act: () => void): void {
@@ -57,7 +85,7 @@ function afterWarmUp(act: () => void): void {
 }
 
 /** `deaths`: of all threads of the pool. */
-function threadWorker(subject: SimSubject, deaths: { count: number }): PoolWorker<SimJob, SeedResult> {
+function threadWorker(subject: SimSubject, deaths: { count: number }): ThreadWorker {
   const hasBegun = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   let thread: Worker | undefined;
   /** Why the thread has ended. */

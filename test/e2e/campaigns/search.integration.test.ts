@@ -3,6 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { drawPlan, type Fixed } from '../../../src/campaign/index.ts';
+import { cheapFirst } from '../../../src/campaign/sim/cheap-first.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import type { CampaignSummary } from '../../../src/core/index.ts';
 import { withOnlyTurns } from '../../../src/run/index.ts';
@@ -41,6 +42,16 @@ it('draws no scenario that is known to be skipped', async () => {
   const names = Array.from({ length: 110 }, (_, i) => draw(2 * i).plan.aims?.only?.name);
   expect(names).toContain('system-faults');
   expect(names).not.toContain('full-speed');
+});
+
+it('leaves only short runs of a built-in system to the main thread', async () => {
+  const suitsMainThread = async (flags: object, fixed?: Fixed) => {
+    const draw = await drawerOf(flags, fixed);
+    return cheapFirst([1, 2], (seed) => [draw(seed)]).suitMainThread;
+  };
+  expect(await suitsMainThread({})).toBe(true);
+  expect(await suitsMainThread({ timeLimit: '10m' }, { timeLimitMs: 600_000 })).toBe(false);
+  expect(await suitsMainThread({ system: resolve('bench/late-bug.mjs') })).toBe(false);
 });
 
 it('lets shrink make an ordinary run of one scenario from such a seed', async () => {
