@@ -38,7 +38,7 @@ const mutations = [
   ['src/cluster/local/procfs.ts', "return state === 'Z' || state === 'X';", "return state === 'X';"],
   ['src/suite/values.ts', 'share > 0 && share <= 1', 'share >= 0 && share <= 1'],
   ['src/suite/check-steps.ts', 'return ids.includes(id) ? []', 'return ids.length > 0 ? []', 'src/suite/parse-plan'],
-  ['src/nemesis/nemesis.ts', "return proof.state === 'idle' ?", "return proof.state === 'missing' ?", 'src/nemesis/majority-steps'],
+  ['src/nemesis/nemesis.ts', "return proof.state === 'idle' &&", "return proof.state === 'missing' &&", 'src/nemesis/majority-steps'],
   ['src/nemesis/node-keeper.ts', "return pausedBy.size > 0 ? 'none' : 'resume';", "return 'resume';", 'src/nemesis/nemesis'],
   [
     'src/core/faults/partition.ts',
