@@ -23,6 +23,14 @@ it('names the faults that a link lacks, since others may have met it', () => {
   expect(describeUntested(goals)).toBe('resets on the link from web to db');
 });
 
+it('names a scenario once, also if runs have missed it for different reasons', () => {
+  const missed = (name: string, advice: string) => goal(testOfScenarios([name]), { advice, hasRemedy: true });
+  expect(listUntested([missed('a', 'Add seeds'), missed('a', 'Select it'), missed('b', 'Select it')])).toMatchObject([
+    { what: 'the scenario a', remedy: 'Add seeds' },
+    { what: 'the scenario b', remedy: 'Select it' },
+  ]);
+});
+
 it('has an entry for each remedy, the easy ones first', () => {
   const goals = [
     goal('kills', { place: 'db', advice: 'Add kill' }),

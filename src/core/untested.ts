@@ -40,8 +40,20 @@ export function listUntested(goals: readonly Goal[] = []): Untested[] {
   const unmet = goals.filter((goal) => !isMet(goal));
   const easiestFirst = unmet.toSorted((a, b) => Number(b.hasRemedy === true) - Number(a.hasRemedy === true));
   const areMerged = new Set(unmet.filter(isMissedScenario).map(({ advice }) => advice)).size > REMEDIES_OF_MISSED_MAX;
-  for (const goal of easiestFirst) addTo(byRemedy, areMerged && isMissedScenario(goal) ? ADVICE_TO_RUN_ALONE : goal.advice, goal);
+  for (const goal of withoutRepeatedScenarios(easiestFirst))
+    addTo(byRemedy, areMerged && isMissedScenario(goal) ? ADVICE_TO_RUN_ALONE : goal.advice, goal);
   return [...byRemedy].map(([remedy, same]) => ({ what: nameTests(same, Infinity), briefly: nameTests(same, NAMED_MAX), remedy }));
+}
+
+/** The runs of a campaign may have missed one scenario for different reasons. Its first remedy is enough. */
+function withoutRepeatedScenarios(goals: readonly Goal[]): Goal[] {
+  const named = new Set<string>();
+  return goals.filter(({ test, place }) => {
+    if (place !== undefined || !test.startsWith(SCENARIO_PREFIX)) return true;
+    const isNew = !named.has(test);
+    named.add(test);
+    return isNew;
+  });
 }
 
 /** The run has selected the scenario, but had no time for it, or did not trigger it or its situation. */

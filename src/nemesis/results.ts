@@ -6,6 +6,7 @@ import {
   formatDuration,
   type Goal,
   goal,
+  isMet,
   messageOf,
   type ScenarioResult,
   type ScenarioSelection,
@@ -141,7 +142,7 @@ function goalsOfOne({ name, isRequired }: ScenarioSelection, standings: readonly
 
 /** Each seed of a search triggers at most one of the scenarios, so the seeds meet these goals for each other. */
 function goalsOfDrawn(names: readonly string[], standings: readonly CaseStanding[]): Goal[] {
-  return names.map((name) => {
+  const ofNames = names.map((name) => {
     const result = standings.find((standing) => standing.result.scenario === name)?.result;
     const text = {
       id: `${name}/cluster`,
@@ -155,6 +156,10 @@ function goalsOfDrawn(names: readonly string[], standings: readonly CaseStanding
     if (result === undefined) return goal({ ...text, lack: 'the seed has another scenario', isForOtherSeeds: true }, false);
     return goal({ ...text, lack: describeMiss(result) }, result.state === 'tested' && result.detail);
   });
+  // A whole run of the same search has a goal for each place instead, such as each fault of the system.
+  const met = standings.flatMap((standing) => standing.goal ?? []).filter(isMet);
+  const ofPlaces = met.filter((each) => !ofNames.some(({ id }) => id === each.id));
+  return [...ofNames, ...ofPlaces.map((each) => ({ ...each, required: false }))];
 }
 
 /** Says why a module's scenario is listed as not tested, which that line has no room for. */
