@@ -27,6 +27,7 @@ export {
   type SeedStrategies,
   seedSharesOf,
   strategyOfSeed,
+  variationOf,
 } from './explore/index.ts';
 export {
   baselineFileOf,

@@ -1,5 +1,5 @@
 /** What a campaign runs. A run is known by its index in the campaign's order, from 0. */
-import type { Plan, RunName } from '../core/index.ts';
+import type { Plan, RunFigures, RunName } from '../core/index.ts';
 import type { Expansion, LocalRunOptions } from '../run/index.ts';
 import type { ExploreStrategy } from './explore/index.ts';
 
@@ -12,6 +12,8 @@ export interface PlannedRun {
   readonly hasDefaultFaults?: boolean;
   /** What has drawn the plan. Absent for a stored plan. */
   readonly strategy?: ExploreStrategy | undefined;
+  /** For the gate, if the run varies an entry that another run of the campaign has unchanged. */
+  readonly varied?: RunFigures['varied'];
 }
 
 /** The runs may be millions, so their plans need not exist before they begin. */

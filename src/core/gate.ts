@@ -12,7 +12,7 @@ import type { WorldName } from './worlds.ts';
 export interface RunFigures {
   /** Operations of the load that ended ok. */
   readonly okCount: number;
-  /** Only for a seed of `sim` that varies an entry which another seed runs unchanged. A limit is not missed because of what was drawn. */
+  /** Only for a seed of a simulated search that varies an entry which another seed runs unchanged. A limit is not missed because of what was drawn. */
   readonly varied?: {
     /** The seed has drawn its load, its kinds of fault or its scenario, on which the number and the share of successes depend. */
     readonly hasOtherLoad: boolean;

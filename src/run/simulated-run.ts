@@ -13,6 +13,7 @@ import {
   type NodeId,
   type NodeObservation,
   type Plan,
+  type RunFigures,
   type RunVerdict,
   runsPrograms,
   type TraceItem,
@@ -57,6 +58,8 @@ export interface SimulatedRunOptions {
   readonly note?: string;
   /** Called when the run has been checked. */
   readonly askGate?: AskGate;
+  /** Becomes part of the figures. */
+  readonly varied?: RunFigures['varied'];
   /** Receives the warnings of the system's client, when the run has ended. */
   readonly warn?: (message: string) => void;
   /** Ends the run in good order at the first certain finding. */
@@ -161,7 +164,7 @@ class Simulation {
 
   #runToVerdict(): SimulatedRun {
     const writer = this.#writer;
-    const { onEvent, note, askGate, reproduce, scenarioBase } = this.#options;
+    const { onEvent, note, askGate, varied, reproduce, scenarioBase } = this.#options;
     const line = (text: string): void => {
       this.#record.write((files) => files.event(text));
       onEvent?.(text);
@@ -193,6 +196,7 @@ class Simulation {
       reproduce: reproduce(writer?.dir),
       scenarioBase,
       askGate,
+      varied,
     });
     const plan = this.#decisions.toPlan();
     let history = this.#record.historyInMemory();

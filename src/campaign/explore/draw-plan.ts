@@ -5,7 +5,7 @@
  * seed are drawn. No draw depends on the planted bug.
  */
 
-import type { Systems, WorldName } from '../../core/index.ts';
+import { lateCopiesMsOf, type Plan, type RunFigures, type Systems, type WorldName } from '../../core/index.ts';
 import { builtInSystems, type Expansion, resolvePlan } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawDeepPlan } from './deep.ts';
@@ -33,6 +33,17 @@ export function strategyOfSeed(strategies: SeedStrategies, seed: number): Explor
   const { usual, ofScenarios = usual, hasSingleScenarios, plainSeed } = strategies;
   if (seed === plainSeed) return 'random';
   return isSeedOfScenarios(seed, hasSingleScenarios ? 'single-scenarios' : 'whole-runs') ? ofScenarios : usual;
+}
+
+/** What a seed has drawn beyond the entry, for whose own settings the limits of a gate are written. */
+export function variationOf(plan: Plan, entry: SuiteEntry): NonNullable<RunFigures['varied']> {
+  const hasOtherLoad = plan.aims?.drawnFrom !== undefined || (plan.swarmKinds !== undefined && leavesLoadOpen(entry));
+  return { hasOtherLoad, lateCopiesMs: lateCopiesMsOf(plan) };
+}
+
+function leavesLoadOpen({ load, phases, open = [] }: SuiteEntry): boolean {
+  const stated = [load.ratePerSecond, load.concurrency, phases.safetyMs];
+  return stated.includes(undefined) || open.includes('timeLimit') || open.includes('faults');
 }
 
 /** A swarm plan for real processes: it has only faults that are possible there. Throws like `drawPlan`. */

@@ -168,7 +168,7 @@ export class Gate {
 
   #leftOutLimits(): Omit<Untested, 'briefly'>[] {
     const leftOut = new Set([...this.#entries.values()].flatMap(({ limits }) => limits?.leftOut() ?? []));
-    const what = `limits that do not fit what sim drew: ${[...leftOut].join(', ')}`;
+    const what = `limits that do not fit what the search drew: ${[...leftOut].join(', ')}`;
     return leftOut.size === 0 ? [] : [{ what, remedy: 'With --explore random, every seed counts' }];
   }
 

@@ -203,7 +203,7 @@ interface WorstRunOptions {
   readonly whyUnmeasured: string;
   /** Null if the run has nothing to measure. */
   readonly measure: (figures: RunFigures) => number | null;
-  /** Whether what `sim` has drawn for a run explains this value, which misses the limit. Default: no. */
+  /** Whether what a search has drawn for a run explains this value, which misses the limit. Default: no. */
   readonly isExplained?: (varied: NonNullable<RunFigures['varied']>, value: number) => boolean;
   /** What the note adds about the worst run. */
   readonly detail?: (figures: RunFigures) => string | undefined;

@@ -4,9 +4,9 @@ import {
   FaultlineError,
   type FaultReport,
   type HistoryEvent,
-  lateCopiesMsOf,
   monotonicStartOf,
   type Plan,
+  type RunFigures,
   type RunSummary,
   type RunVerdict,
   type Systems,
@@ -17,7 +17,7 @@ import { explainFailure } from '../../report/index.ts';
 import type { Expansion, SimulatedRun } from '../../run/index.ts';
 import { builtInSystems, openCheckers, simulateRun, summarize } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import { drawPlan, type ExploreStrategy, type Fixed, type SeedStrategies, strategyOfSeed } from '../explore/index.ts';
+import { drawPlan, type ExploreStrategy, type Fixed, type SeedStrategies, strategyOfSeed, variationOf } from '../explore/index.ts';
 
 /** What a campaign runs, as plain data that can be sent to threads. */
 export interface SimSubject {
@@ -69,8 +69,8 @@ export class SeedRunner {
     const { entries, stopOnViolation = false, repeats = 0 } = this.#subject;
     try {
       const expansion = this.expand(job);
-      const ran = simulateRun({ expansion, reproduce: () => '', stopOnViolation });
-      const result = seedResult(this.#markVaried(ran.verdict, job, expansion.plan), ran, entries[job.entry]?.gate !== undefined);
+      const ran = simulateRun({ expansion, reproduce: () => '', stopOnViolation, varied: this.#variationOf(job, expansion.plan) });
+      const result = seedResult(ran.verdict, ran, entries[job.entry]?.gate !== undefined);
       const earliest = stopOnViolation ? earliestFinding(expansion, ran.verdict, ran.history) : undefined;
       const again = earliest === undefined || repeats === 0 ? undefined : countAgain(expansion, repeats);
       return { ...result, ...defined({ earliest, again }), tookMs: performance.now() - startMs };
@@ -80,20 +80,13 @@ export class SeedRunner {
   }
 
   /** The limits of a suite are written for its plain seed. Without one, every seed must keep them. */
-  #markVaried(verdict: RunVerdict, { entry: index, seed }: SimJob, plan: Plan): RunVerdict {
+  #variationOf({ entry: index, seed }: SimJob, plan: Plan): RunFigures['varied'] {
     const { entries, strategy } = this.#subject;
-    const { figures } = verdict;
     const entry = entries[index];
     const plainSeed = typeof strategy === 'string' ? undefined : strategy[index]?.plainSeed;
-    if (figures === undefined || entry === undefined || plainSeed === undefined || seed === plainSeed) return verdict;
-    const hasOtherLoad = plan.aims?.drawnFrom !== undefined || (plan.swarmKinds !== undefined && leavesLoadOpen(entry));
-    return { ...verdict, figures: { ...figures, varied: { hasOtherLoad, lateCopiesMs: lateCopiesMsOf(plan) } } };
+    if (entry === undefined || plainSeed === undefined || seed === plainSeed) return undefined;
+    return variationOf(plan, entry);
   }
-}
-
-function leavesLoadOpen({ load, phases, open = [] }: SuiteEntry): boolean {
-  const stated = [load.ratePerSecond, load.concurrency, phases.safetyMs];
-  return stated.includes(undefined) || open.includes('timeLimit') || open.includes('faults');
 }
 
 /** How many of `repeats` other seeds violate something with the same plan. */

@@ -147,10 +147,10 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
 
 async function simulate(run: ActiveRun, { expansion, position, found }: Try, options: PlanPoolOptions): Promise<RunVerdict> {
   const { runs, root, stopOnViolation, observer } = options;
-  const { reproduce, scenarioBase } = runs.at(run.index);
+  const { reproduce, scenarioBase, varied } = runs.at(run.index);
   const { plan } = expansion;
   const { gated, askGate, expectsViolation } = gateOf(plan, options);
-  const common = { root, scenarioBase, endsLoadOnViolation: stopOnViolation && !expectsViolation };
+  const common = { root, scenarioBase, varied, endsLoadOnViolation: stopOnViolation && !expectsViolation };
   const announcesFindings = plan.phases.safetyMs > SHORT_SIMULATION_MS;
   observer.started?.(position, undefined);
   if (run.simulations !== undefined) {

@@ -7,7 +7,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { FaultlineError, type Finding, type GatedEntry, packageUrl, type RunVerdict } from '../../core/index.ts';
+import { FaultlineError, type Finding, type GatedEntry, packageUrl, type RunFigures, type RunVerdict } from '../../core/index.ts';
 import { type Expansion, type HeldNodes, type LocalRunOptions, printWarning, type RunProgress, spawnHarness } from '../../run/index.ts';
 
 export interface WorkerJob
@@ -33,6 +33,7 @@ export interface SimulationJob extends Pick<WorkerJob, 'plan' | 'root' | 'scenar
   /** The command that repeats the run. */
   readonly reproduce: string;
   readonly endsLoadOnViolation: boolean;
+  readonly varied: RunFigures['varied'];
   /** Whether certain findings are sent while the run goes on. */
   readonly announcesFindings: boolean;
 }

@@ -18,6 +18,7 @@ import {
   type SeedShares,
   seedSharesOf,
   selectionOf,
+  variationOf,
 } from '../../campaign/index.ts';
 import { findProgram } from '../../cluster/local/index.ts';
 import {
@@ -155,13 +156,17 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
       '--update-baseline: the suite has no baseline file. Add `gate: { baseline: baseline.json }` to the suite',
     );
   const isSingle = narrowsToOne(entries, flags);
-  const runOf = (job: Job): PlannedRun => ({
-    expansion: isStored(job.entry) ? job.entry.expand() : expand(job),
-    reproduce: reproducer(paths, { ...narrowedTo(job.entry, flags), ...defined({ explore: job.explore }) }, isSingle, job, world),
-    scenarioBase: scenarioBaseCommand(paths, flags, subject.entries, job, world),
-    hasDefaultFaults: job.entry.open?.includes('faults') === true,
-    strategy: isStored(job.entry) ? undefined : strategyOfJob(job, flags, world),
-  });
+  const runOf = (job: Job): PlannedRun => {
+    const expansion = isStored(job.entry) ? job.entry.expand() : expand(job);
+    return {
+      expansion,
+      reproduce: reproducer(paths, { ...narrowedTo(job.entry, flags), ...defined({ explore: job.explore }) }, isSingle, job, world),
+      scenarioBase: scenarioBaseCommand(paths, flags, subject.entries, job, world),
+      hasDefaultFaults: job.entry.open?.includes('faults') === true,
+      strategy: isStored(job.entry) ? undefined : strategyOfJob(job, flags, world),
+      varied: job.isVaried === true ? variationOf(expansion.plan, job.entry) : undefined,
+    };
+  };
   const sharesOf = (entry: SuiteEntry): SeedShares => seedSharesOf(entry, systemOf(subject.systems, entry.system), entry.world ?? world);
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
@@ -222,7 +227,9 @@ function* furtherRuns(
   for (let round = 1; round <= rounds; round += 1) {
     for (const { entry, seed } of searched) {
       const goesDeeper = hasScenarios(entry) && (flags.explore ?? flags.attach) === undefined && onlyScenarioOf(entry) === undefined;
-      yield runOf(goesDeeper ? { entry, seed: deepSeedOf(seed, round, sharesOf(entry)), explore: 'deep' } : { entry, seed: seed + round });
+      const shares = sharesOf(entry);
+      const deep: Job = { entry, seed: deepSeedOf(seed, round, shares), explore: 'deep', isVaried: shares === 'single-scenarios' };
+      yield runOf(goesDeeper ? deep : { entry, seed: seed + round });
     }
   }
 }
@@ -451,6 +458,8 @@ interface Job {
   readonly seed: number;
   /** Default: the strategy of the campaign. */
   readonly explore?: ExploreStrategy;
+  /** The gate judges the run like a varied seed of `sim`. */
+  readonly isVaried?: boolean;
 }
 
 /** `ENTRY seed N`: the text that patterns are matched with. */

@@ -14,6 +14,7 @@ import {
   type NodeObservation,
   type Plan,
   type ResolvedSystem,
+  type RunFigures,
   type RunSummary,
   type RunVerdict,
   type SilentLink,
@@ -87,6 +88,7 @@ interface EndedRun {
   readonly cpu?: CpuUse | undefined;
   readonly starvation?: RunVerdict['starvation'];
   readonly digest?: string;
+  readonly varied?: RunFigures['varied'];
   readonly systemVersion?: string;
   readonly images?: RunSummary['images'];
   readonly restarts?: RunSummary['restarts'];

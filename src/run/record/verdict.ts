@@ -70,6 +70,7 @@ interface VerdictInput {
   readonly service?: ServiceRecord | undefined;
   /** Those of a run that is checked again. */
   readonly earlierFigures?: RunFigures | undefined;
+  readonly varied?: RunFigures['varied'];
   readonly earlierResults?: RunVerdict['results'] | undefined;
   readonly goals?: RunSummary['goals'] | undefined;
   readonly scenarios?: RunSummary['scenarios'] | undefined;
@@ -193,6 +194,7 @@ function figuresOf(input: VerdictInput, results: VerdictInput['results']): RunFi
   return {
     ...figures,
     ...retainedFigures(earlierFigures),
+    ...defined({ varied: input.varied ?? earlierFigures?.varied }),
     ...defined({ cpu }),
     ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }),
   };

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { CampaignSummary } from '../../../src/core/index.ts';
 import { makeFolder, runCli } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -28,7 +29,7 @@ it('keeps its limits in `sim`, and names those that do not fit a seed', async ()
 it('keeps all its limits in each seed of `sim --explore random`', async () => {
   const result = await runCli(folder.path, 'sim', 'store/faultline.yaml', '--grep', 'faults', '--jobs', '1', '--explore', 'random');
   expect(result).toMatchObject({ code: 0, stdout: expect.stringMatching(/(?: {2}✓ .* allowed\n){5}/) });
-  expect(result.stdout).not.toContain('what sim drew');
+  expect(result.stdout).not.toContain('what the search drew');
 });
 
 it('fails a limit in `sim` that its own load misses, and says that `sim` ignores a limit of memory', async () => {
@@ -45,4 +46,24 @@ it('fails a limit in `sim` that its own load misses, and says that `sim` ignores
 it('finds a bug that needs a failover scenario', async () => {
   const result = await runFaults('--bug', 'log-not-compared');
   expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining('Leader completeness violated') });
+});
+
+// Seed 32 runs `change-in-partition`, which the whole run of seed 31 leaves out.
+it('does not list a scenario as not tested if a later seed has triggered it', async () => {
+  const args = ['sim', 'store/faultline.yaml', '--grep', 'faults', '--seeds', '31..32', '--reporter', 'json'];
+  const { notTested } = JSON.parse((await runCli(folder.path, ...args)).stdout);
+  expect(notTested).toContain('interrupted-compaction');
+  expect(notTested).not.toContain('change-in-partition');
+});
+
+it('judges the further runs of a simulated budget like varied seeds, but only in edition 2', async () => {
+  const areVaried = async (edition: string) => {
+    // Nearly every run shows the bug, so `--bail` ends the search.
+    const search = ['--world', 'simulated', '--budget', '1h', '--bug', 'stale-read', '--bail', '2', '--time-limit', '5s'];
+    const args = ['run', 'store/faultline.yaml', '--grep', 'faults', '--edition', edition, ...search, '--reporter', 'json'];
+    const { runs }: CampaignSummary = JSON.parse((await runCli(folder.path, ...args)).stdout);
+    return runs.slice(0, 2).map(({ figures }) => figures?.varied !== undefined);
+  };
+  expect(await areVaried('2')).toEqual([false, true]);
+  expect(await areVaried('1')).toEqual([false, false]);
 });
