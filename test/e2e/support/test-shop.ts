@@ -12,6 +12,7 @@ system: ./app/shop.yaml
 timeLimit: 2s
 rate: 10
 seeds: 1
+limits: { minOkDuringFaults: 5 }
 nemesis: { schedule: [{ kind: reset, from: ledger, to: api, loses: reply, count: 1, at: 200ms, for: 1500ms }] }
 `;
 
