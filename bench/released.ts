@@ -3,7 +3,8 @@
  * counts the bugs found. Each bug gets a default run, and a search if that misses it. The exit code is 1 if
  * this build misses its target (`meetsTarget`). Build first (`npm run build`). Needs Debian 12 and micromamba.
  *
- *   --only NAME,NAME       default: all bugs
+ *   --only NAME,NAME       default: all bugs that are not held out
+ *   --held-out             adds the held-out bugs to that default
  *   --seed 1               of the default runs; a search draws its own
  *   --budget 10m           of each search; `none` leaves the searches out
  *   --no-controls          leaves out the releases without the bug
@@ -19,7 +20,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Build, choose, chooseBuilds, countOf, faultline, type Outcome, outcomeOf, printTable, refuse, runAll } from './builds.ts';
 import { interrupted } from './interrupts.mjs';
-import { type Bug, bugs, type Release } from './released/bugs.ts';
+import { type Bug, bugs, type Release, targetBugs } from './released/bugs.ts';
+import { heldOutBugs } from './released/held-out.ts';
 import { defaultCache, provide } from './released/releases.ts';
 import { readViolations, shows, type Violation } from './released/symptoms.ts';
 
@@ -50,6 +52,7 @@ interface FinishedCommand {
 const { values: options } = parseArgs({
   options: {
     only: { type: 'string' },
+    'held-out': { type: 'boolean', default: false },
     seed: { type: 'string', default: '1' },
     budget: { type: 'string', default: '10m' },
     'no-controls': { type: 'boolean', default: false },
@@ -69,9 +72,11 @@ if (options.list) printBugs();
 else await measure();
 
 function chooseBugs(): Bug[] {
-  const allNames = bugs.map(({ name }) => name);
+  if (options.only === undefined && !options['held-out']) return [...bugs];
+  const all = [...bugs, ...heldOutBugs];
+  const allNames = all.map(({ name }) => name);
   const names = choose('only', options.only, allNames);
-  return bugs.filter(({ name }) => names.includes(name));
+  return all.filter(({ name }) => names.includes(name));
 }
 
 function printBugs(): void {
@@ -153,7 +158,15 @@ async function runCommand(build: Build, args: readonly string[], folder: string)
 
 function printShares(build: Build, rows: readonly Row[]): void {
   const all = rows.filter((row) => row.build === build);
-  const groups = { 'all bugs': all, 'bugs chosen by their reports': all.filter(({ bug }) => bug.chosen === 'by its report') };
+  const whoseChoiceIs = (chosen: Bug['chosen']): Row[] => all.filter(({ bug }) => bug.chosen === chosen);
+  const groups = {
+    'all bugs': all,
+    'bugs of the target': all.filter(hasTarget),
+    'bugs chosen by their reports': whoseChoiceIs('by its report'),
+    'bugs known beforehand': whoseChoiceIs('known beforehand'),
+    'bugs chosen by the rule': whoseChoiceIs('by the rule'),
+    'held-out bugs': whoseChoiceIs('held out'),
+  };
   console.log();
   for (const [name, group] of Object.entries(groups)) {
     if (group.length === 0) continue;
@@ -166,9 +179,14 @@ function countFound(rows: readonly Row[], within: readonly Stage[]): number {
   return rows.filter(({ results }) => within.some((stage) => results[stage] === 'found')).length;
 }
 
-/** Enough bugs are found, no command is broken, and no control has a violation. */
+function hasTarget({ bug }: Row): boolean {
+  return targetBugs.includes(bug);
+}
+
+/** Enough of the eleven earlier bugs (`targetBugs`) are found. Of all bugs, no command is broken, and no control has a violation. */
 function meetsTarget(rows: readonly Row[]): boolean {
   if (rows.some(({ results }) => Object.values(results).includes('broken') || results.control === 'violation')) return false;
-  if (countFound(rows, ['default']) < DEFAULT_SHARE_MIN * rows.length) return false;
-  return !hasSearch || countFound(rows, stages) >= SEARCH_SHARE_MIN * rows.length;
+  const judged = rows.filter(hasTarget);
+  if (countFound(judged, ['default']) < DEFAULT_SHARE_MIN * judged.length) return false;
+  return !hasSearch || countFound(judged, stages) >= SEARCH_SHARE_MIN * judged.length;
 }

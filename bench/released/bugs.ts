@@ -15,13 +15,15 @@ export interface Bug {
   /**
    * `by its report`: before any run of Faultline had looked for the bug.
    * `known beforehand`: Faultline had found the bug, or was changed to find it.
+   * `by the rule`: the rule in `bench/README.md` chose it for development.
+   * `held out`: that rule chose it to run only when the scenarios are finished.
    */
-  readonly chosen: 'by its report' | 'known beforehand';
+  readonly chosen: 'by its report' | 'known beforehand' | 'by the rule' | 'held out';
   readonly report: string;
   readonly summary: string;
   /** A violation counts as the bug only if it shows one of these. */
   readonly symptoms: readonly Symptom[];
-  readonly system: 'etcd' | 'galera' | 'nats' | 'postgres' | 'redis' | 'zookeeper';
+  readonly system: 'etcd' | 'galera' | 'nats' | 'ovsdb' | 'postgres' | 'pysyncobj' | 'redis' | 'zookeeper';
   /** The options of `faultline run` that say what the report is about. None names a fault. */
   readonly options: readonly string[];
   readonly buggy: Release;
@@ -32,8 +34,9 @@ export interface Bug {
 }
 
 const lostWrite = ['lost-write', 'missed-write', 'lost-element', 'lost-enqueue', 'acknowledged-write-lost'];
-const failedStart = ['node-died', 'did-not-come-back', 'log-pattern'];
-const stuck = ['no-convergence', 'no-answer', 'no-recovery', 'core-stuck'];
+export const failedStart: readonly string[] = ['node-died', 'did-not-come-back', 'log-pattern'];
+export const crashed: readonly string[] = ['node-died', 'log-pattern'];
+export const stuck: readonly string[] = ['no-convergence', 'no-answer', 'no-recovery', 'core-stuck'];
 
 /** etcd has begun to install a snapshot, and has neither finished nor started again. */
 const unfinishedRestore = /(?<!finished )restoring mvcc store(?!.*(?:(?:restored|finished restoring) mvcc store|etcd[ -]version))/is;
@@ -42,8 +45,12 @@ const skippedByFollower = /Got zxid 0x[\da-f]+(?<!00000001) expected 0x[\da-f]{9
 /** A follower's log ends within the gap of its leader, who cuts it back to an earlier epoch. The last eight digits count within an epoch. */
 const truncatedIntoGap = /peerLastZxid=0x([\da-f]+)[\da-f]{8}\n(?:.*\n){0,5}?.*Sending TRUNC zxid=0x(?!\1[\da-f]{8}\b)/;
 const gapInLog = new RegExp(`${skippedByFollower.source}|${truncatedIntoGap.source}`);
+/** A node of OVSDB refuses to add the server that it knows as its leader. So that leader still asks to join. */
+const leaderAsksToJoin =
+  /server (\w+) is leader for term \d+\n(?:(?!.*(?:is leader for term|starting election|elected leader)).*\n)*?.*adding \1 \(.* failed \(not leader\)/;
 
-export const bugs: readonly Bug[] = [
+/** The eleven bugs for which the benchmark has a target. */
+export const targetBugs: readonly Bug[] = [
   {
     name: 'etcd-snapshot-order',
     chosen: 'by its report',
@@ -177,5 +184,78 @@ export const bugs: readonly Bug[] = [
     system: 'galera',
     options: ['--nodes', '3', '--isolation', 'repeatable-read'],
     buggy: { from: 'debian', version: '10.11' },
+  },
+];
+
+/** All bugs but those of `held-out.ts`. */
+export const bugs: readonly Bug[] = [
+  ...targetBugs,
+  {
+    name: 'etcd-misdirected-message',
+    chosen: 'by the rule',
+    report: 'https://github.com/etcd-io/etcd/issues/17081',
+    summary: 'a member crashes on a heartbeat that was meant for another member',
+    // A member that has lost synced entries ends with the same words.
+    symptoms: [{ findings: failedStart, logged: /tocommit\(\d+\) is out of range \[lastIndex\(\d+\)\]/ }],
+    system: 'etcd',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '3.4.23' },
+    fixedIn: '3.4.32',
+  },
+  {
+    name: 'nats-shutdown-panic',
+    chosen: 'by the rule',
+    report: 'https://github.com/nats-io/nats-server/pull/3830',
+    summary: 'a server crashes if a peer asks about a stream while JetStream shuts down',
+    symptoms: [{ findings: crashed, logged: /nil pointer dereference\n(?:.*\n){0,12}?.*\(\*jetStream\)\.isGroupLeaderless\(0x0\b/ }],
+    system: 'nats',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '2.9.10' },
+    fixedIn: '2.9.12',
+  },
+  {
+    name: 'zookeeper-unresolved-address',
+    chosen: 'by the rule',
+    report: 'https://github.com/apache/zookeeper/pull/2040',
+    summary: 'a server whose own name did not resolve at its start is elected, but can never lead',
+    symptoms: [{ findings: [...stuck, 'did-not-come-back'], logged: /Couldn't bind to \S+\n.*SocketException: Unresolved address/ }],
+    system: 'zookeeper',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '3.8.0' },
+    fixedIn: '3.8.4',
+  },
+  {
+    name: 'ovsdb-joining-leader',
+    chosen: 'by the rule',
+    report: 'https://github.com/openvswitch/ovs/commit/4136cd27ffd594e9a9ba1ef4bc7a77adff3c0fc1',
+    summary: 'a server that is elected before it knows that it has joined leads, but serves no write',
+    symptoms: [{ findings: [...stuck, 'did-not-come-back'], logged: leaderAsksToJoin }],
+    system: 'ovsdb',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '3.1.0' },
+    fixedIn: '3.1.5',
+  },
+  {
+    name: 'pysyncobj-large-entry',
+    chosen: 'by the rule',
+    report: 'https://github.com/bakwc/PySyncObj/pull/199',
+    summary: 'a node stops working if an entry does not fit into its journal after one doubling',
+    symptoms: [{ findings: [...crashed, ...stuck], logged: /IndexError: mmap slice assignment is wrong size/ }],
+    system: 'pysyncobj',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '0.3.11' },
+    fixedIn: '0.3.16',
+  },
+  {
+    name: 'etcd-removed-learner',
+    chosen: 'known beforehand',
+    report: 'https://github.com/etcd-io/etcd/commit/3374e27f1',
+    summary: 'a member crashes if two clients remove the same learner at once',
+    // etcd reaches this code only with `--strict-reconfig-check`, its default.
+    symptoms: [{ findings: crashed, logged: /nil pointer dereference\n(?:.*\n){0,4}?.*\(\*EtcdServer\)\.mayRemoveMember\(/ }],
+    system: 'etcd',
+    options: ['--nodes', '3'],
+    buggy: { from: 'debian', version: '3.4.23' },
+    fixedIn: '3.6.0',
   },
 ];

@@ -1,7 +1,7 @@
 /** Provides the servers: Debian's packages must be installed, and those of conda-forge are fetched into a cache. */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { basename, delimiter, join, resolve } from 'node:path';
 import { execa } from 'execa';
 import type { Bug, Release } from './bugs.ts';
 
@@ -15,6 +15,8 @@ interface Package {
   readonly name: string;
   /** The path of the server; for conda-forge, within its environment. Absent if the adapter needs none. */
   readonly binary?: string;
+  /** A program that the adapter takes from the PATH, and that no option selects. */
+  readonly interpreter?: string;
 }
 
 const packages: Readonly<Record<Release['from'], Partial<Record<Bug['system'], Package>>>> = {
@@ -22,6 +24,9 @@ const packages: Readonly<Record<Release['from'], Partial<Record<Bug['system'], P
     etcd: { name: 'etcd-server', binary: '/usr/bin/etcd' },
     galera: { name: 'mariadb-server', binary: '/usr/sbin/mariadbd' },
     nats: { name: 'nats-server', binary: '/usr/sbin/nats-server' },
+    // No `--binary`: the adapter would look for `ovsdb-tool` beside it, and Debian has it in another folder.
+    ovsdb: { name: 'openvswitch-common' },
+    pysyncobj: { name: 'python3-pysyncobj', interpreter: '/usr/bin/python3' },
     zookeeper: { name: 'libzookeeper-java' },
   },
   'conda-forge': {
@@ -39,7 +44,16 @@ export async function provide(system: Bug['system'], { from, version }: Release,
   const binary = found.binary && resolve(folder, found.binary);
   if (from === 'debian') await demandInstalled(found.name, version);
   else if (!existsSync(binary ?? folder)) await install(`${found.name}=${version}`, folder);
+  if (found.interpreter !== undefined) putFirstInPath(found.interpreter, folder);
   return binary === undefined ? [] : ['--binary', binary];
+}
+
+/** Another program of this name would not see Debian's package. A link in a folder of its own leaves all other programs as they are. */
+function putFirstInPath(program: string, folder: string): void {
+  const link = join(folder, basename(program));
+  mkdirSync(folder, { recursive: true });
+  if (!existsSync(link)) symlinkSync(program, link);
+  process.env['PATH'] = `${folder}${delimiter}${process.env['PATH']}`;
 }
 
 async function demandInstalled(name: string, version: string): Promise<void> {

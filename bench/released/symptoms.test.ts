@@ -66,3 +66,22 @@ it.each([
 ])('counts a stuck etcd whose restore is followed by "%s" as %j', (line, names) => {
   expect(bugsShown('etcd', { finding: { rule: 'no-convergence' }, log: `restoring mvcc store\n${line}\n` })).toEqual(names);
 });
+
+it.each([
+  ['etcd', 'etcdserver.(*EtcdServer).mayRemoveMember(0xc000338000, 0x1)', ['etcd-removed-learner']],
+  ['etcd', 'backend.(*batchTx).unsafePut(0xc000338000)', []],
+  ['nats', 'server.(*jetStream).isGroupLeaderless(0x0, 0xc000338000)', ['nats-shutdown-panic']],
+  ['nats', 'server.(*jetStream).isGroupLeaderless(0xc000338000, 0xc000338040)', []],
+])('counts a nil pointer of %s in %s as %j', (system, frame, names) => {
+  const log = `panic: runtime error: invalid memory address or nil pointer dereference\n[signal SIGSEGV]\n\ngoroutine 9 [running]:\n${frame}\n`;
+  expect(bugsShown(system, { finding: { rule: 'node-died' }, log })).toEqual(names);
+});
+
+it.each([
+  ['server n3 is leader for term 4', ['ovsdb-joining-leader']],
+  ['server n2 is leader for term 4', []],
+  ['server n3 is leader for term 4\nserver n2 is leader for term 5', []],
+])('counts a refusal to add n3 after "%s" as %j', (lines, names) => {
+  const log = `${lines}\nadding n3 (60cf at unix:n3.sock) to cluster 1a2b failed (not leader)\n`;
+  expect(bugsShown('ovsdb', { finding: { rule: 'core-stuck' }, log })).toEqual(names);
+});
