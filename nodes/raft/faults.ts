@@ -14,6 +14,7 @@ export const raftFaults: Readonly<Record<string, ServiceFault>> = {
     target: 'follower',
     minNodes: 2,
     isInstant: true,
+    mayOverlap: true,
     begin: {
       reads: '/status',
       change: (node, status) =>
@@ -56,11 +57,13 @@ export const raftFaults: Readonly<Record<string, ServiceFault>> = {
       from: 'Section 7 of the Raft paper.',
     },
     purpose: 'snapshot',
+    mayOverlap: true,
     begin: { method: 'POST', path: '/admin/snapshot', body: { dropLog: true } },
   },
   'member-replacement': {
     ...withoutVoter('removes a node from the cluster, deletes its data, and adds it as a learner and then as a voter', 'removed'),
     purpose: 'membership',
+    mayOverlap: true,
     rebuildWith: { joinsCluster: true },
     end: { reads: '/admin/members', change: nextStepOfJoining },
   },

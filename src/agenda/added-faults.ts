@@ -1,5 +1,5 @@
 /** Which of the faults that scenarios want a run may add to those of the user. */
-import { type LackingFault, orUndefined, randomFaults as ourFaults, type RandomFault } from '../core/index.ts';
+import { isOfEdition, type LackingFault, orUndefined, randomFaults as ourFaults, type RandomFault } from '../core/index.ts';
 import type { FaultShape } from '../scenarios/index.ts';
 import { type Subject, systemShapeOf } from './subject.ts';
 
@@ -41,7 +41,14 @@ export class AddedFaults {
   }
 
   shapeWith(hasFailovers: boolean): FaultShape {
-    const own = Object.entries(this.#ownFaults).map(([name, { purpose, liarsMax }]) => ({ name, purpose, isLie: liarsMax !== undefined }));
+    const own = Object.entries(this.#ownFaults)
+      .filter(([, fault]) => isOfEdition(fault, this.#subject.plan))
+      .map(([name, { purpose, liarsMax, mayOverlap }]) => ({
+        name,
+        purpose,
+        isLie: liarsMax !== undefined,
+        mayOverlap: mayOverlap === true,
+      }));
     return {
       ...systemShapeOf(this.#subject),
       hasFailovers,

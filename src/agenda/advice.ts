@@ -13,6 +13,7 @@ const lacks: Readonly<Record<LeftOutReason, string>> = {
   'old-edition': 'the entry has an earlier edition',
   'nemesis-option': '--nemesis replaces the scenarios',
   'not-default': 'a default run leaves it out',
+  'needs-own-run': 'it needs a run of its own',
   'on-request': 'a default run leaves it out',
   'no-partition': 'the faults include no partition',
   'no-failover': 'the system does not promise to replace its leader, or gets no writes',

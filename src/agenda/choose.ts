@@ -159,7 +159,8 @@ class Planner {
     if (isOnRequest === true && this.#unchosen(scenario.uses).length > 0) return ['on-request'];
     const isDefault = this.#request.scenarios === 'all' || registration.isDefault?.(shape) !== false;
     const reasons = [...this.#reasonsAgainstGroup(group), ...this.#unmet(registration)];
-    return isDefault ? reasons : [...reasons, 'not-default'];
+    if (!isDefault) return [...reasons, 'not-default'];
+    return registration.ownSeedMs === undefined ? reasons : [...reasons, 'needs-own-run'];
   }
 
   #itemAlone({ name, isRequired }: ScenarioSelection): SelectedItem {

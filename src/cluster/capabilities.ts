@@ -1,5 +1,5 @@
 /** What a cluster may be able to do to its nodes. The calls follow the rules of `Cluster`. */
-import type { ClockRule, Done, FileOperation, FilePattern, LastingDiskRule, NodeId, OperationClass } from '../core/index.ts';
+import type { ClockRule, Done, FileOperation, FilePattern, LastingDiskRule, Ms, NodeId, OperationClass } from '../core/index.ts';
 
 export interface Processes {
   /** Sends SIGKILL and waits for the exit. If the node is already down, the error is `node-down`. */
@@ -62,9 +62,16 @@ export interface FileWatches {
    * Holds the n-th matching operation of these nodes, and all later ones of its node. The returned function removes the watch and ends the
    * hold. If the node is killed or loses power meanwhile, these operations never happen.
    */
-  watch(nodes: readonly NodeId[], pattern: FilePattern, occurrence: number, held: (held: HeldOperation) => void): () => void;
-  /** The operations that these nodes have made so far, with entries for each node. */
-  classes(nodes: readonly NodeId[], done: (classes: readonly OperationClass[]) => void): void;
+  watch(nodes: readonly NodeId[], pattern: WatchedPattern, occurrence: number, held: (held: HeldOperation) => void): () => void;
+  /** The operations that these nodes have made so far, with entries for each node. `withStarts` adds entries for their starts. */
+  classes(nodes: readonly NodeId[], done: (classes: readonly OperationClass[]) => void, withStarts?: boolean): void;
+  /** Whether a watch holds an operation of this node now. */
+  isHolding(node: NodeId): boolean;
+}
+
+export interface WatchedPattern extends FilePattern {
+  /** Only this operation is held, and at most for this time. Such a watch also sees a node that starts. */
+  readonly aloneForMs?: Ms;
 }
 
 export interface HeldOperation {

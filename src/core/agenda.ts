@@ -22,6 +22,7 @@ export const leftOutReasons = [
   'old-edition',
   'nemesis-option',
   'not-default',
+  'needs-own-run',
   'on-request',
   'no-partition',
   'no-failover',

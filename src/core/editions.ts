@@ -34,6 +34,10 @@ const firstEditions = {
   'ends-at-evidence': 2,
   /** A simulated search of a cluster has one short scenario in many seeds, in place of a whole default run in a few. */
   'single-scenario-seeds': 2,
+  /** Scenarios may inject a fault with the purpose `leadership`. */
+  transfers: 2,
+  /** A search on real processes gives seeds to the scenarios that need a whole run. */
+  'long-scenario-seeds': 2,
 } as const;
 
 interface WithEdition {
@@ -47,4 +51,9 @@ export function editionOf({ edition = 1 }: WithEdition): Edition {
 
 export function hasDefault(planOrEntry: WithEdition, name: keyof typeof firstEditions): boolean {
   return editionOf(planOrEntry) >= firstEditions[name];
+}
+
+/** Whether scenarios may choose this fault of a system. An adapter that declares a transfer thus keeps the runs of edition 1. */
+export function isOfEdition({ purpose }: { readonly purpose?: string }, planOrEntry: WithEdition): boolean {
+  return purpose !== 'leadership' || hasDefault(planOrEntry, 'transfers');
 }

@@ -55,6 +55,8 @@ export interface StepTiming {
   readonly resolveWithinMs?: Ms;
   /** Only for a fault of the system that is one request: it is sent about this often until the step ends, or less often if it is slow. */
   readonly everyMs?: Ms;
+  /** Only with `everyMs`: a few pairs of requests overlap, and `everyMs` is the rest after the first answer. */
+  readonly inPairs?: true;
 }
 
 /**
@@ -125,6 +127,20 @@ export function momentOfInjection(effect: Json | undefined): string | undefined 
   const { struckBefore, struckAfter } = isJsonObject(effect) ? effect : ({} as JsonObject);
   if (typeof struckBefore === 'string') return `before ${struckBefore}`;
   return typeof struckAfter === 'string' ? `after ${struckAfter}` : undefined;
+}
+
+/** `write wal/3.log, 512 bytes at 4096 on n1`, if a slow disk has held that one operation. */
+export function heldOperationOf(effect: Json | undefined): string | undefined {
+  const held = isJsonObject(effect) ? effect['heldOperation'] : undefined;
+  return typeof held === 'string' ? held : undefined;
+}
+
+/** A request of a step with `inPairs` that got no answer, although the cluster was healthy and idle from `calmFromMs` on. */
+export type UnansweredTask = { readonly node: NodeId; readonly fromMs: Ms; readonly calmFromMs: Ms; readonly toMs: Ms };
+
+export function unansweredTasksOf(effect: Json | undefined): UnansweredTask[] {
+  const unanswered = isJsonObject(effect) ? effect['unanswered'] : undefined;
+  return Array.isArray(unanswered) ? (unanswered as UnansweredTask[]) : [];
 }
 
 /** The connections that a reset has broken. Empty for other faults, in a world without connections, and for runs of earlier releases. */

@@ -93,6 +93,8 @@ export interface AimsPlan extends EarlierAims {
   readonly scenarioFaults?: readonly string[];
   /** The user has given no rate, so a scenario may lift it. */
   readonly allowsFullSpeed?: true;
+  /** A scenario aims at file operations, so the nodes get FUSE disks. */
+  readonly watchesFiles?: true;
   /** The faults of the system that have a `purpose`. They restart and empty nodes only through the harness, which checkers rely on. */
   readonly faultsWithPurpose?: readonly string[];
   /** The run repeats this scenario, and has no other faults. */

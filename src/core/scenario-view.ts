@@ -61,6 +61,8 @@ export interface FullScenarioView extends ScenarioView {
   readonly allowsFullSpeed: boolean;
   /** Whether single messages between nodes can be lost or held. On a stream, one that is held stalls its whole connection. */
   readonly losesMessages?: boolean;
+  /** What keeps a run from having FUSE disks, on which `slow-disk` can hold one file operation. Undefined if nothing does. */
+  whyNoFileWatches?(): string | undefined;
   /** Those that suit this number of nodes. `allows` says which of them the run may inject. */
   readonly systemFaults: readonly SystemFaultView[];
   readonly replicas: ReplicaView;
@@ -125,6 +127,13 @@ export interface SystemFaultView {
   readonly target: string;
   /** It is one request that any node carries out, so it may fail when the node ends. */
   readonly isTask: boolean;
+  /** It is one request, to any node or the leader, so a step may repeat it. */
+  readonly isRepeatable?: boolean;
+  /** It is a function that controls the cluster. Unless it may overlap, it need not cope with a node that fails meanwhile. */
+  readonly controlsCluster?: boolean;
+  /** Its target may be unable to serve or to vote. */
+  readonly takesNode?: boolean;
+  readonly mayOverlap?: boolean;
 }
 
 /** @experimental */

@@ -1,5 +1,6 @@
 /** The one type of scenario: for those in `src/scenarios`, and for a module's field `scenarios`. docs/guides/extending.md has examples. */
 import type { FaultSpec } from './faults/kinds.ts';
+import type { OperationClass } from './file-operation.ts';
 import type { Goal } from './goal.ts';
 import type { NodeId } from './operation.ts';
 import type { CorePlan } from './plan.ts';
@@ -92,8 +93,12 @@ export interface FullScenarioContext extends ScenarioContext {
   readonly clients?: ScenarioClients;
   /** It grows by one with each attempt of the scenario, and begins with the seed. A scenario varies its order by it. */
   readonly turn?: number;
+  /** Only on FUSE disks. */
+  readonly points?: ScenarioPoints;
   /** `mayBeIdle`: the scenario counts even if this fault finds nothing to affect. */
   inject(fault: AnyFaultSpec, options?: { readonly mayBeIdle?: boolean }): ScenarioSteps<InjectedFault>;
+  /** Requests a fault of the system in overlapping pairs until it is healed. It must be one request. */
+  injectInPairs?(kind: string): ScenarioSteps<InjectedFault>;
   /** Lets the clients ignore the rate until this time has passed, or so many operations have succeeded. Returns how many have. */
   atFullSpeed(ms: Ms, operationsMax: number): ScenarioSteps<number>;
   /** From now on, the keys that were written are read before they are written again. */
@@ -126,6 +131,22 @@ export interface ScenarioClients extends ClientsView {
   withholdReplies(): ScenarioSteps;
   /** Those clients send their calls again, with the same identity. They do so earlier if their timeout is near. */
   repeatCalls(): ScenarioSteps;
+}
+
+/** @experimental The file operations at which a scenario aims its faults. */
+export interface ScenarioPoints {
+  /** By place. The scenario keeps its points here from one attempt to the next, and its result counts them. */
+  readonly byPlace: Map<string, FilePoint[]>;
+  /** What the node has done to its disk so far. A class has one entry for the node's starts, and one for the time between them. */
+  operationsOf(node: NodeId): ScenarioSteps<readonly OperationClass[]>;
+}
+
+/** @experimental A class of file operation that was seen in a task, with its count there. */
+export interface FilePoint extends OperationClass {
+  /** The faults that have waited for it. */
+  readonly tried: string[];
+  /** Whether one of them has met it. */
+  isReached: boolean;
 }
 
 type Nodes = readonly NodeId[];

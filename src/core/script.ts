@@ -6,6 +6,7 @@
 import type { Bound } from './deadline.ts';
 import type { FaultStep } from './fault.ts';
 import type { FaultSpec } from './faults/kinds.ts';
+import type { OperationClass } from './file-operation.ts';
 import type { NodeId } from './operation.ts';
 import type { CorePlan } from './plan.ts';
 import type { ClientRequest } from './scenario-clients.ts';
@@ -30,6 +31,7 @@ export type Command =
   | { readonly type: 'read-back' }
   | { readonly type: 'begin-read-back' }
   | { readonly type: 'full-speed'; readonly ms: Ms; readonly operationsMax: number }
+  | { readonly type: 'file-operations'; readonly node: NodeId }
   | { readonly type: 'core'; readonly core: CorePlan };
 
 export interface Injection extends InjectOptions {
@@ -46,6 +48,7 @@ export interface InjectOptions {
   readonly forMs?: Ms;
   /** As in a step of a plan. */
   readonly everyMs?: Ms;
+  readonly inPairs?: true;
   /** The fault is so mild that it lasts until the load ends, and nothing waits for it. */
   readonly isBackground?: boolean;
   /** Called at the moment at which the fault has ended. */
@@ -138,6 +141,11 @@ export function* beginReadBack(): Script {
 /** Lets the clients ignore the rate until this time has passed, or so many operations have succeeded. Returns how many have. */
 export function* atFullSpeed(ms: Ms, operationsMax: number): Script<number> {
   return Number(yield { type: 'full-speed', ms, operationsMax });
+}
+
+/** The operations that the FUSE disk of the node has seen so far, in its starts and while it was up. */
+export function* fileOperationsOf(node: NodeId): Script<readonly OperationClass[]> {
+  return (yield { type: 'file-operations', node }) as readonly OperationClass[];
 }
 
 /** Chooses the nodes that stay away in the majority phase. */

@@ -26,6 +26,7 @@ import {
   type Injection,
   type Ms,
   type NodeId,
+  type OperationClass,
   restartsNodes,
   roundMs,
   type Script,
@@ -204,6 +205,8 @@ export class Executor {
         return this.#options.readBack.begin();
       case 'full-speed':
         return yield* this.#atFullSpeed(command.ms, command.operationsMax);
+      case 'file-operations':
+        return yield* this.#fileOperationsOf(command.node);
       case 'core':
         return yield* this.#prepareMajorityPhase(command.core);
       default:
@@ -213,14 +216,14 @@ export class Executor {
 
   *#inject(injection: Injection): Task<string | undefined> {
     const { view, decisions } = this.#options;
-    const { spec, forMs, everyMs, isBackground = false } = injection;
+    const { spec, forMs, everyMs, inPairs, isBackground = false } = injection;
     if (this.#couldHideStuckService(spec)) yield* this.#checkRecovery();
     if (this.#stuckNodes !== undefined) return undefined;
 
     const id = injection.id ?? decisions.nextId(spec.kind);
     const when = { atMs: Math.round(view.elapsedMs()) };
     const aimed = injection.scenario === undefined ? spec : aimedAtReplicas(spec, id, view);
-    const step: FaultStep = { ...aimed, id, ...defined({ forMs, everyMs }), when };
+    const step: FaultStep = { ...aimed, id, ...defined({ forMs, everyMs, inPairs }), when };
     decisions.injected(step);
     if (isBackground) this.#beginInBackground(step, injection);
     else this.#begin(step, injection);
@@ -420,6 +423,16 @@ export class Executor {
     yield* this.#waitFor(() => okCount() >= operationsMax, { ms });
     nemesis.loadGate.isAtFullSpeed = false;
     return okCount();
+  }
+
+  *#fileOperationsOf(node: NodeId): Task<readonly OperationClass[]> {
+    let seen: readonly OperationClass[] = [];
+    yield (resume) =>
+      this.#options.nemesis.fileOperationsOf(node, (classes) => {
+        seen = classes;
+        resume();
+      });
+    return seen;
   }
 
   *#judgeRecovery(isSilent: boolean): Task {

@@ -14,6 +14,7 @@ import {
   faultKindOf,
   fileCalls,
   filePatternOf,
+  holdsOperation,
   isClient,
   isJsonObject,
   isTolerated,
@@ -169,7 +170,8 @@ export function describeUnmet({ expected, got, why }: UnmetNeed): string {
 
 /** The first unmet need of this fault; undefined if the fault can become active. */
 export function unmetNeed(step: FaultSpec | FaultStep, support: FaultSupport): UnmetNeed | undefined {
-  return unmetByKind(step, support) ?? unmetByTarget(step, support) ?? unmetByMessages(step, support) ?? unmetByTriggers(step, support);
+  const ofKind = holdsOperation(step) ? unmetByHold(support) : unmetByKind(step, support);
+  return ofKind ?? unmetByTarget(step, support) ?? unmetByMessages(step, support) ?? unmetByTriggers(step, support);
 }
 
 /** The first unmet need of a random fault, for any seed. `expected` is another random fault that does the same to any node. */
@@ -198,6 +200,12 @@ function sampleOf(randomFault: RandomFault, { leader }: FaultSupport): FaultSpec
 
 function partitionShape(spec: FaultSpec): string | undefined {
   return spec.kind === 'partition' ? spec.shape : undefined;
+}
+
+function unmetByHold(support: FaultSupport): UnmetNeed | undefined {
+  const files = support.files();
+  if (files === true) return undefined;
+  return { path: ['call'], expected: 'a slow disk without `call`', got: 'one that holds a call', why: `it needs FUSE disks: ${files}` };
 }
 
 function unmetByKind(

@@ -16,6 +16,7 @@ import {
   type NodeId,
   type NodeObservation,
   nodesNeededBy,
+  type OperationClass,
   type Plan,
   type ServiceFault,
   servicesOf,
@@ -62,6 +63,8 @@ export interface NemesisOptions {
   readonly isNodeSilent?: StepContext['isNodeSilent'];
   /** Whether a fault is only latency for the whole load, or repeated snapshots. Default: none is. */
   readonly isBackground?: (id: string) => boolean;
+  /** When a write was last answered. Default: never. */
+  readonly servedAtMs?: () => Ms;
 }
 
 /** The executor's hold on a cluster: it resolves, applies, undoes and proves single steps, and chooses none. It uses no promises, and no time but the cluster's. */
@@ -91,6 +94,8 @@ export interface Nemesis {
   mayBeRemoved(node: NodeId): boolean;
   missingVoters(): MissingVoter[];
   readonly replicas: ReplicaReports;
+  /** What the node has done to its FUSE disk so far, also in its starts. Empty on other disks. */
+  fileOperationsOf(node: NodeId, done: (classes: readonly OperationClass[]) => void): void;
   /** Starts such a node before the heal phase. */
   revive(node: NodeId): void;
   /** Restarts these nodes gracefully after `endAll`, as no fault of the run. Calls `done` when they are up, or cannot be started. */
@@ -285,7 +290,7 @@ function keepNodes(options: NemesisOptions, leaderships: Leaderships, steps: rea
 }
 
 function nodesIn(context: StepContext) {
-  const { membership, replicas, keeper } = context;
+  const { membership, replicas, keeper, disks } = context;
   return {
     isUp: context.up,
     revive: keeper.revive,
@@ -294,6 +299,7 @@ function nodesIn(context: StepContext) {
     mayBeRemoved: (node) => membership.mayBeRemoved(node),
     missingVoters: () => membership.missingVoters(),
     replicas,
+    fileOperationsOf: (node, done) => (disks.files === undefined ? done([]) : disks.files.classes([node], done, true)),
   } satisfies Partial<Nemesis>;
 }
 
@@ -369,6 +375,11 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
       options.record(f, value);
     },
     disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
+    isHealthySince(sinceMs) {
+      const disturbs = (step: Step): boolean => !step.isRepeated && (isAtWork(step) || (step.report().endedAtMs ?? 0) > sinceMs);
+      const hasServed = (options.servedAtMs?.() ?? 0) > sinceMs;
+      return hasServed && !steps.some(disturbs) && nodes.every((node) => cluster.state(node) === 'up');
+    },
     isIsolated: (node, id) =>
       steps.some((other) => {
         if (other.id === id || faults[other.kind]?.isolates !== true || other.affected?.includes(node) !== true) return false;

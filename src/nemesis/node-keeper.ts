@@ -168,7 +168,7 @@ export function createNodeKeeper(
     const nodeEffects = new Map<NodeId, NodeEffect>();
     for (const node of targets) stateOf(node)[hold].add(fault);
     for (const node of targets) {
-      turns.take([node], (finish) => {
+      (hold === 'downBy' ? takeTurnToStop : turns.take)([node], (finish) => {
         const state = cluster.state(node);
         const isAlreadyAffected = state === 'down' || (hold === 'pausedBy' && state === 'paused');
         const conclude = (nodeEffect: NodeEffect): void => {
@@ -190,7 +190,7 @@ export function createNodeKeeper(
 
   function powerCut(fault: string, targets: readonly NodeId[], done: PowerCutDone): void {
     for (const node of targets) stateOf(node).downBy.add(fault);
-    turns.take(targets, (finish) => {
+    takeTurnToStop(targets, (finish) => {
       const victims = targets.filter((node) => cluster.state(node) !== 'down');
       const answer = (error?: Error, loss: PowerCutLoss = {}, hasData?: readonly NodeId[]): void => {
         const nodeEffects = targets.map((node): [NodeId, NodeEffect] => {
@@ -203,6 +203,14 @@ export function createNodeKeeper(
       if (victims.length === 0) answer();
       else disks.powerCut(victims, answer);
     });
+  }
+
+  /** A start at which a file operation is held would not end by itself, so it is interrupted. The caller's hold keeps the node down. */
+  function takeTurnToStop(targets: readonly NodeId[], stop: (finish: () => void) => void): void {
+    const isHeldInStart = (node: NodeId): boolean => cluster.state(node) === 'starting' && disks.files?.isHolding(node) === true;
+    if (targets.length === 0 || !targets.every(isHeldInStart)) return turns.take(targets, stop);
+    for (const node of targets) stateOf(node).isInterrupted = true;
+    stop(() => {});
   }
 
   function concludeEffect(node: NodeId, hold: Hold, fault: string, isAlreadyAffected: boolean, error: Error | undefined): NodeEffect {
@@ -308,6 +316,7 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
   function start(node: NodeId, answer: (error?: Error, started?: { readonly boot: number }) => void): void {
     const own = stateOf(node);
     own.crashed = false;
+    own.isInterrupted = false;
     if (healing) own.healStarts += 1;
     if (own.healStarts > healStartsMax) return answer(keepsDying(node));
     // A program that finds its dependency down may back off before it is ready.
@@ -327,6 +336,7 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     const gone = cluster.state(node) === 'down';
     // The node may have sent reports before it ended.
     if (move === 'start' && gone) events.down(node);
+    if (move === 'start' && stateOf(node).isInterrupted === true) return;
     // Already reported as the node's own death.
     if (cluster.lost(node) !== undefined || (move === 'start' && stateOf(node).crashed)) return;
     if (error instanceof FaultlineError && error.code === notBack) notReadyAgain(node, fromMs);

@@ -23,9 +23,18 @@ export class RequestCosts {
     if (known.durationsMs.length > DURATIONS_KEPT) known.durationsMs.shift();
   }
 
+  /** Zero until a request of this kind has succeeded. */
+  usualMs(kind: string): Ms {
+    return Math.min(...(this.#byKind.get(kind)?.durationsMs ?? [0]));
+  }
+
   gapMs(kind: string): Ms {
-    const durationsMs = this.#byKind.get(kind)?.durationsMs ?? [0];
-    return GAP_PER_COST * Math.min(...durationsMs);
+    return GAP_PER_COST * this.usualMs(kind);
+  }
+
+  /** When a request of any kind has last succeeded. */
+  get lastEndMs(): Ms {
+    return Math.max(0, ...[...this.#byKind.values()].map(({ lastEndMs }) => lastEndMs));
   }
 
   /** A step that begins soon after the last one ended must keep the gap too. */
@@ -34,7 +43,7 @@ export class RequestCosts {
   }
 }
 
-interface RepeatedStep {
+export interface RepeatedStep {
   readonly id: string;
   readonly kind: string;
   readonly everyMs: Ms;

@@ -15,7 +15,7 @@ export const storedFaults: Schedule<{ readonly steps: readonly FaultStep[]; read
     let outagesEndMs = Number.NEGATIVE_INFINITY;
     let isInStorm = false;
     for (const step of steps) {
-      const { id, kind, when, forMs, everyMs } = step;
+      const { id, kind, when, forMs, everyMs, inPairs } = step;
       const atMs = 'atMs' in when ? when.atMs : 0;
       const isBackground = forMs === undefined;
       const isOfStorm = kind === 'reset' || isBackground;
@@ -25,7 +25,7 @@ export const storedFaults: Schedule<{ readonly steps: readonly FaultStep[]; read
         yield* sleep(atMs - view.elapsedMs());
         yield* awaitWork();
       }
-      yield* inject(specOf(step), { id, isBackground, ...defined({ forMs, everyMs }) });
+      yield* inject(specOf(step), { id, isBackground, ...defined({ forMs, everyMs, inPairs }) });
       previousMs = atMs;
       isInStorm = isOfStorm;
       if (!isOfStorm) outagesEndMs = Math.max(outagesEndMs, atMs + forMs);

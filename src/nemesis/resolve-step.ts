@@ -6,6 +6,7 @@ import {
   type FaultSpec,
   type FaultStep,
   faultKindOf,
+  holdsOperation,
   type Link,
   type LinkEnd,
   linkRuleOf,
@@ -28,14 +29,16 @@ import {
 } from './active-fault.ts';
 import { type ClusterFaultContext, createClusterFault, isControl } from './cluster-fault.ts';
 import { createCommandFault } from './command-fault.ts';
+import { createHeldOperationFault } from './held-operation.ts';
 import { withProofOfHosts } from './host-partition.ts';
 import type { LoadGate } from './load-gate.ts';
 import { createMemberFault } from './member-fault.ts';
-import { createRepeatedFault, isRepeatable, type RepeatedFaultContext } from './repeated-fault.ts';
+import { createPairedFault, type PairedFaultContext } from './paired-fault.ts';
+import { createRepeatedFault, isRepeatable } from './repeated-fault.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext, targetOfPartition } from './targets.ts';
 
-export interface ResolveContext extends TargetContext, RepeatedFaultContext, ClusterFaultContext {
+export interface ResolveContext extends PairedFaultContext, ClusterFaultContext {
   readonly cluster: ServiceFaultContext['cluster'] &
     ClusterFaultContext['cluster'] &
     Pick<Cluster, 'processes' | 'clock' | 'commandFaults' | 'awaitLinks' | 'whyUncut'>;
@@ -97,6 +100,7 @@ function createOnNodes(step: NodeStep, order: number, affected: readonly NodeId[
     case 'clocks':
       return createClockFault(step.id, acts.rule(step), affected, clocks, disks);
     case 'disks': {
+      if (holdsOperation(step)) return createHeldOperationFault(step, affected, disks.files);
       const rule = acts.rule(step);
       return rule.kind === 'fail'
         ? createFailingDiskFault(step.id, rule, affected, keeper, disks)
@@ -108,7 +112,10 @@ function createOnNodes(step: NodeStep, order: number, affected: readonly NodeId[
       const { commandFaults } = context.cluster;
       if (commandFaults?.has(step.kind) === true) return createCommandFault(step.kind, affected, commandFaults, context);
       const { everyMs } = step;
-      if (everyMs !== undefined && isRepeatable(own)) return createRepeatedFault({ ...step, everyMs }, own, affected, context);
+      if (everyMs !== undefined && isRepeatable(own)) {
+        const create = step.inPairs === true ? createPairedFault : createRepeatedFault;
+        return create({ ...step, everyMs }, own, affected, context);
+      }
       const { begin, end, timeoutMs } = own;
       if ('restartWith' in begin)
         return createRestartFault(

@@ -26,6 +26,7 @@ export interface RunView {
   /** As in `FullScenarioView`. */
   readonly isDurable?: boolean | undefined;
   readonly losesMessages?: boolean;
+  whyNoFileWatches?(): string | undefined;
   /** Why an attached cluster cannot have this random fault or kind, so that adding it is no remedy. Undefined if it can. */
   whyImpossible?(fault: string): string | undefined;
   /** The time since the load began. It stops when the load ends. */
@@ -56,7 +57,10 @@ export interface RunView {
 }
 
 /** The part of the view that follows from the plan and the system. */
-export type PlannedView = Pick<RunView, 'plan' | 'system' | 'clusters' | 'isDurable' | 'losesMessages' | 'whyImpossible'>;
+export type PlannedView = Pick<
+  RunView,
+  'plan' | 'system' | 'clusters' | 'isDurable' | 'losesMessages' | 'whyNoFileWatches' | 'whyImpossible'
+>;
 
 export interface EarlyEnd {
   /** A clause: `every node had crashed`. */

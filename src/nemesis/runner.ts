@@ -128,7 +128,8 @@ export class ScenarioRunner {
     if (options.prelude !== undefined) yield* asScenario(scenario.name, options.prelude);
     yield* asScenario(scenario.name, snapshotsThroughout(own, this.run));
     const { clients, plan } = this.run;
-    const call = new ScenarioCall({ ...own, clients, turn: plan.seed + own.attempts.length }, (name) => this.replicasOf(name));
+    const points = plan.aims?.watchesFiles === true ? own.points : undefined;
+    const call = new ScenarioCall({ ...own, clients, points, turn: plan.seed + own.attempts.length }, (name) => this.replicasOf(name));
     attempt.result = yield* asScenario(scenario.name, call.run(place));
     yield* heal();
     const serves = options.overlapsNext === true || (yield* this.#recover(attempt.result));

@@ -18,6 +18,7 @@ import {
   type FullScenario,
   type FullScenarioContext,
   type FullScenarioView,
+  fileOperationsOf,
   formatDuration,
   heal,
   type InjectedFault,
@@ -27,6 +28,7 @@ import {
   type ScenarioClients,
   type ScenarioCluster,
   type ScenarioPlace,
+  type ScenarioPoints,
   type Script,
   sleep,
   waitFor,
@@ -38,6 +40,8 @@ import { createScenarioCluster } from './scenario-cluster.ts';
 
 /** A scenario reacts to an observation within this time. */
 const POLL_MS: Ms = 5;
+/** The rest between two rounds of overlapping requests. */
+const PAIRS_EVERY_MS: Ms = 2;
 /** This ends a loop in which no time passes. */
 const CALLS_MAX = 100_000;
 
@@ -83,6 +87,8 @@ interface Callee {
   readonly checks: ScenarioChecks;
   readonly clients: ClientsView | undefined;
   readonly turn: number;
+  /** Undefined unless the nodes have FUSE disks for the scenario. */
+  readonly points?: ScenarioPoints['byPlace'] | undefined;
 }
 
 export class ScenarioCall {
@@ -91,6 +97,7 @@ export class ScenarioCall {
   readonly #checks: ScenarioChecks;
   readonly #clients: ClientsView | undefined;
   readonly #turn: number;
+  readonly #points: Callee['points'];
   readonly #replicasOf: (serviceName: string) => Replicas;
   readonly #faults: string[] = [];
   readonly #essential: string[] = [];
@@ -105,12 +112,13 @@ export class ScenarioCall {
   #returned: unknown;
   #fullSpeedCount = 0;
 
-  constructor({ scenario, view, checks, clients, turn }: Callee, replicasOf: (serviceName: string) => Replicas) {
+  constructor({ scenario, view, checks, clients, turn, points }: Callee, replicasOf: (serviceName: string) => Replicas) {
     this.#scenario = scenario;
     this.#view = view;
     this.#checks = checks;
     this.#clients = clients;
     this.#turn = turn;
+    this.#points = points;
     this.#replicasOf = replicasOf;
     this.#endMs = view.nowMs() + checks.durationMaxMs;
     this.#firstStep = view.steps().length;
@@ -174,6 +182,11 @@ export class ScenarioCall {
       view: this.#view,
       turn: this.#turn,
       ...(this.#clients !== undefined && { clients: this.#scenarioClients(this.#clients) }),
+      ...(this.#points !== undefined && { points: this.#scenarioPoints(this.#points) }),
+      injectInPairs: (kind) => {
+        const spec = this.#checkedFault({ kind, target: 'all' });
+        return this.#call('injectInPairs', this.#inject(spec, false, { everyMs: PAIRS_EVERY_MS, inPairs: true }));
+      },
       inject: (fault, options) => this.#call('inject', this.#inject(this.#checkedFault(fault), options?.mayBeIdle === true)),
       atFullSpeed: (ms, operationsMax) => {
         if (!this.#view.allowsFullSpeed) throw unexpected('`view.allowsFullSpeed`, because a rate of the user holds', false);
@@ -224,6 +237,10 @@ export class ScenarioCall {
       withholdReplies: () => this.#call('withholdReplies', askClients('withhold-replies')),
       repeatCalls: () => this.#call('repeatCalls', askClients('repeat-calls')),
     };
+  }
+
+  #scenarioPoints(byPlace: ScenarioPoints['byPlace']): ScenarioPoints {
+    return { byPlace, operationsOf: (node) => this.#call('operationsOf', fileOperationsOf(node)) };
   }
 
   #call<Result>(name: string, script: Script<Result>): Generator<unknown, Result, unknown> {
@@ -289,9 +306,9 @@ export class ScenarioCall {
   }
 
   /** A fault whose target is a role begins only when a node has that role. */
-  *#inject(spec: FaultSpec, mayBeIdle: boolean): Script<InjectedFault> {
+  *#inject(spec: FaultSpec, mayBeIdle: boolean, options?: InjectOptions): Script<InjectedFault> {
     const { faultStarts } = this.#view.activity;
-    const id = yield* inject(spec);
+    const id = yield* inject(spec, options);
     this.#faults.push(id);
     if (!mayBeIdle) this.#essential.push(id);
     const start = faultStarts.get(id);

@@ -13,6 +13,7 @@ import {
   newestEdition,
   type ScenarioGoal,
   type ScenarioPlace,
+  type ScenarioPoints,
   type ScenarioResult,
   type ScenarioState,
   type ScenarioTurn,
@@ -81,6 +82,7 @@ export class ScenarioCase {
   readonly view: ViewWithAgenda;
   readonly checks: ScenarioChecks;
   readonly attempts: Attempt[] = [];
+  readonly points: ScenarioPoints['byPlace'] = new Map();
   readonly #options: CaseOptions;
   readonly #leftOut: LeftOutItem | undefined;
   /** The places at its last turn. */
@@ -313,7 +315,7 @@ export class ScenarioCase {
     const wasJudged = last?.result !== undefined || hasFailedWait;
     const didNotRecover = run.isStuck() && wasJudged && last !== undefined && last.toMs === undefined;
     const failure = didNotRecover && { didNotRecover, ...(hasFailedWait && { hasFailedWait }) };
-    const common = { scenario: name, ...defined({ description }), spans, ...failure };
+    const common = { scenario: name, ...defined({ description }), spans, ...this.#pointsIn(attempts), ...failure };
 
     const evidence = declared === undefined ? this.#evidenceIn(attempts) : declared.evidence;
     if (typeof evidence === 'string') return { ...common, state: 'tested', detail: evidence, ...this.#situationIn(attempts) };
@@ -325,6 +327,13 @@ export class ScenarioCase {
     if (obstacle !== undefined) return { ...common, state, detail: obstacle.lack, advice: obstacle.advice };
     const { lack, advice } = this.#whyNoTurn(declared);
     return { ...common, state: 'no-time', detail: declared?.lack ?? lack, advice };
+  }
+
+  #pointsIn(attempts: readonly Attempt[]): Pick<ScenarioResult, 'points'> {
+    const places = new Set(attempts.flatMap((attempt) => attempt.places));
+    const points = [...places].flatMap((place) => this.points.get(place) ?? []);
+    if (points.length === 0) return {};
+    return { points: { seen: points.length, reached: points.filter(({ isReached }) => isReached).length } };
   }
 
   #situationIn(attempts: readonly Attempt[]): Pick<ScenarioResult, 'situation'> {

@@ -13,6 +13,7 @@ import {
   faultKindOf,
   formatSeconds,
   getOrInsert,
+  isOfEdition,
   isTolerated,
   type KindView,
   type Ms,
@@ -32,10 +33,13 @@ import {
   type SystemFaultView,
   serviceOf,
   stateUnder,
+  usualTargetOf,
   whoServesWith,
   worldNamed,
 } from '../core/index.ts';
 import { allowedFaults, allowedNames, declaredGoals, drawAt, hasFixedNodes, roleIn } from './allowed-faults.ts';
+import { isControl } from './cluster-fault.ts';
+import { isRepeatable } from './repeated-fault.ts';
 import { dials, type RunView, serviceLabel } from './run-view.ts';
 import { isTask } from './schedules/maintenance.ts';
 
@@ -71,6 +75,7 @@ export function createScenarioView(run: RunView, agenda: Agenda): ViewWithAgenda
     pursuesGoals: pursuesGoals(plan),
     allowsFullSpeed: aims?.allowsFullSpeed === true,
     losesMessages: run.losesMessages === true,
+    whyNoFileWatches: () => (run.whyNoFileWatches === undefined ? 'The nodes have no FUSE disks' : run.whyNoFileWatches()),
     systemFaults: systemFaults(run),
     replicas: run.replicas,
     reportsSnapshots: () => run.replicas.countsSnapshots() || logsSnapshots(run),
@@ -160,8 +165,17 @@ function systemFaults({ plan, system }: RunView): SystemFaultView[] {
   const { faults = {} } = system.catalog;
   const isSuitable = (name: string): boolean => (randomFaultsWith(faults).get(name)?.minNodes ?? 1) <= plan.system.nodes.length;
   return Object.entries(faults)
-    .filter(([name]) => isSuitable(name))
-    .map(([name, fault]) => ({ name, purpose: fault.purpose, target: fault.target ?? 'one', isTask: isTask(fault) }));
+    .filter(([name, fault]) => isSuitable(name) && isOfEdition(fault, plan))
+    .map(([name, fault]) => ({
+      name,
+      purpose: fault.purpose,
+      target: usualTargetOf(fault),
+      isTask: isTask(fault),
+      isRepeatable: isRepeatable(fault),
+      controlsCluster: isControl(fault.begin),
+      takesNode: fault.isolates === true || fault.purpose === 'membership' || 'restartWith' in fault.begin,
+      mayOverlap: fault.mayOverlap === true,
+    }));
 }
 
 function logsSnapshots({ plan, system }: RunView): boolean {

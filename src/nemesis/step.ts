@@ -1,9 +1,11 @@
+import { registrationOf } from '../agenda/index.ts';
 import {
   type Clock,
   commonNameOf,
   defined,
   type FaultReport,
   type FaultStep,
+  holdsOperation,
   type Json,
   type Ms,
   type NemesisEventName,
@@ -113,6 +115,10 @@ export class Step {
     return this.#step.kind;
   }
 
+  get isRepeated(): boolean {
+    return this.#step.everyMs !== undefined;
+  }
+
   /** Called when the phase begins: waits for the step's trigger. */
   arm(): void {
     // A drawn fault is injected in any case: its message only lets it begin earlier.
@@ -179,7 +185,7 @@ export class Step {
     this.#cause = cause;
     // If a client sent the message, there is no node to affect.
     this.#setOffBy = by !== undefined && this.#context.nodes.includes(by) ? by : undefined;
-    const can = this.#context.can(this.#step.kind);
+    const can = holdsOperation(this.#step) || this.#context.can(this.#step.kind);
     if (can !== true) return this.#miss(can);
     const withinMs = this.#step.resolveWithinMs ?? defaultResolveWithinMs;
     const giveUp = (): void => this.#miss(`waited ${withinMs} ms for ${this.#waitsFor}`);
@@ -198,7 +204,8 @@ export class Step {
 
   #tryResolve(requested: FaultStep = this.#step): void {
     const isAdded = this.#context.endOfDrawn !== undefined && isAddedTask(this.#step);
-    const mayFail = (): boolean => isAdded && this.#context.disturbed(this.id);
+    const isDisturbedOnPurpose = registrationOf(this.#context.scenario ?? '')?.disturbsTasks === true;
+    const mayFail = (): boolean => isDisturbedOnPurpose || (isAdded && this.#context.disturbed(this.id));
     const isNodeIsolated = (node: NodeId): boolean => this.#context.isIsolated(node, this.id);
     const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, mayFail, isNodeIsolated });
     if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;

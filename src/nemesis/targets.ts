@@ -165,6 +165,8 @@ interface NodeState {
   readonly settings: Map<string, JsonObject>;
   /** The node ended by itself. */
   crashed: boolean;
+  /** A fault has stopped its latest start. */
+  isInterrupted?: boolean;
   /** Its next start does not wait for the services that it needs. */
   ignoresNeeds?: boolean;
   /** The boot in which the node has stopped serving because its disk failed, without exiting. */

@@ -40,7 +40,7 @@ export function repetitionOf({ step, targets }: RecordedFault): FaultSpec {
 
 /** The fault of a step, without its id and its times. */
 export function specOf(step: RecordedFault['step']): FaultSpec {
-  const { id: _id, when: _when, until: _until, forMs: _forMs, everyMs: _everyMs, ...spec } = step;
+  const { id: _id, when: _when, until: _until, forMs: _forMs, everyMs: _everyMs, inPairs: _inPairs, ...spec } = step;
   return spec;
 }
 

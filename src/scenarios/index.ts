@@ -28,14 +28,17 @@ import { totalOutage } from './coverage/total-outage.ts';
 import { busySnapshots } from './database/busy-snapshots.ts';
 import { candidateRestarts } from './database/candidate-restarts.ts';
 import { faultsOfCompactions, faultsOfUnsyncedAck, interruptedCompaction, laggingVoter, unsyncedAck } from './database/crashes.ts';
+import { faultsOfPoints, filePoints } from './database/file-points.ts';
 import { fullSpeed } from './database/full-speed.ts';
 import * as members from './database/members.ts';
+import { faultsOfOverlaps, overlappingTasks } from './database/overlapping-tasks.ts';
 import * as snapshots from './database/snapshots.ts';
 import { faultsOfSystem, systemFaults } from './database/system-faults.ts';
 import type { Registration, RunShape } from './registration.ts';
 
 const notByDefault = (): boolean => false;
 const fromEdition2 = ({ edition }: RunShape): boolean => edition >= 2;
+const ofLongScenario = { group: 'database', since: 2, isDefault: notByDefault, snapshots: 'never', disturbsTasks: true } as const;
 const slowDisks = (): string[] => ['slow-disk'];
 
 /**
@@ -79,6 +82,8 @@ export const registry: readonly Registration[] = [
   { scenario: systemFaults, group: 'database', suits: 'own-faults', isDefault: notByDefault, wants: faultsOfSystem },
   // An overload would fail checks that rest on time. Snapshots would lower the throughput, which a gate may limit.
   { scenario: fullSpeed, group: 'database', isDefault: ({ testsStore }) => testsStore, snapshots: 'never', isCostly: true },
+  { scenario: overlappingTasks, ...ofLongScenario, wants: faultsOfOverlaps, needsLightLoad: true, aloneMs: 20_000, ownSeedMs: 120_000 },
+  { scenario: filePoints, ...ofLongScenario, wants: faultsOfPoints, watchesFiles: true, aloneMs: 60_000, ownSeedMs: 240_000 },
   { scenario: resetStorm, group: 'coverage', suits: 'services' },
   { scenario: sleepingWorker, group: 'coverage', suits: 'services' },
   { scenario: repeatedKills, group: 'coverage', suits: 'services' },
@@ -131,9 +136,11 @@ export {
   dependencyDown,
   dependencyStall,
   eachNode,
+  filePoints,
   fullSpeed,
   gracefulStop,
   majorityServes,
+  overlappingTasks,
   repeatedKills,
   repeatedStalls,
   resetStorm,

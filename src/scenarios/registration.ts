@@ -30,7 +30,14 @@ export interface FaultShape extends Omit<RunShape, 'testsStore' | 'edition'> {
   readonly losesMessages: boolean;
   readonly hasSnapshots: boolean;
   /** The system's faults that a scenario may add: none if the user has named the faults. */
-  readonly ownFaults: readonly { readonly name: string; readonly purpose: string | undefined; readonly isLie: boolean }[];
+  readonly ownFaults: readonly OwnFault[];
+}
+
+interface OwnFault {
+  readonly name: string;
+  readonly purpose: string | undefined;
+  readonly isLie: boolean;
+  readonly mayOverlap?: boolean;
 }
 
 /** When a scenario or a group is part of a run that has the scenarios in turn. One that the user names always runs. */
@@ -72,6 +79,17 @@ export interface Registration extends Conditions {
   readonly needsWholeTime?: true;
   /** One attempt may cost as much as many others, so a search of single scenarios draws it less often, and does not repeat it. */
   readonly isCostly?: true;
+  /**
+   * It needs a whole run, so a run with all scenarios in turn leaves it out. A search on real processes gives it seeds of its own, with
+   * this time limit.
+   */
+  readonly ownSeedMs?: number;
+  /** It disturbs faults of the system while these run, so one that fails then is only idle. */
+  readonly disturbsTasks?: true;
+  /** Its own requests need the CPU, so its run has few operations and polls, unless the user has given a rate. */
+  readonly needsLightLoad?: true;
+  /** Its run gets FUSE disks where the machine has them. */
+  readonly watchesFiles?: true;
   /** Many correct systems fail it, so `all` does not add its fault to the defaults. */
   readonly isOnRequest?: true;
 }

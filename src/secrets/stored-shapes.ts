@@ -414,6 +414,7 @@ const scenario: FieldsOf<ScenarioResult> = {
   advice: 'data',
   spans: { fromMs: 'own', toMs: 'own' },
   situation: { what: 'data', isSeen: 'own', lack: 'data' },
+  points: { seen: 'own', reached: 'own' },
   didNotRecover: 'own',
   hasFailedWait: 'own',
 };

@@ -195,6 +195,7 @@ const timing = z.object({
   until: z.exactOptional(whenSchema),
   resolveWithinMs: z.exactOptional(ms),
   everyMs: z.exactOptional(z.number().min(1)),
+  inPairs: z.exactOptional(z.literal(true)),
 });
 const fields: FieldSchemas = {
   target: () => target,
@@ -320,6 +321,7 @@ const plan = z.strictObject({
       scenarioFaults: z.exactOptional(z.array(name)),
       databaseScenarios: z.exactOptional(z.enum(['default', 'all'])),
       allowsFullSpeed: z.exactOptional(z.literal(true)),
+      watchesFiles: z.exactOptional(z.literal(true)),
       faultsWithPurpose: z.exactOptional(z.array(name)),
       isChecked: z.exactOptional(z.literal(true)),
       only: z.exactOptional(z.strictObject({ name, isRequired: z.boolean() })),

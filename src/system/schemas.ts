@@ -229,7 +229,7 @@ export const fault: Schema = checked<Partial<Record<keyof ServiceFault, unknown>
       purpose: oneOf(faultPurposes),
       rebuildWith: that('settings like { joins: true }', (value) => isPlainObject(value) && isJson(value)),
       timeoutMs: aCount,
-      ...each(onlyTrue, 'isolates', 'rebuilds', 'isInstant'),
+      ...each(onlyTrue, 'isolates', 'rebuilds', 'isInstant', 'mayOverlap'),
       target: aName,
       liarsMax: aFunction,
       minNodes: aCount,

@@ -29,17 +29,31 @@ interface UnusedLearner {
   id: string | undefined;
   /** The additions without an answer. Each may still be committed. */
   openAdditions: number;
+  additionCount: number;
+  /** etcd allows only one learner, so changes that overlap share it, and both remove it. */
+  latest?: { readonly member: Promise<Member>; sharedUntilMs: number };
 }
 
 /** The address of the learner that never starts. Faultline recognizes its own member by it. */
 const UNUSED_URL = 'http://127.0.0.1:1';
+/** etcd drops a change of members while another one is open. A later change does not wait for an addition that may be lost. */
+const SHARED_MS = 40;
+const SHARED_REMOVAL_MS = 200;
 const LIST_PATH = '/v3/cluster/member/list';
 
 export const memberChange: ServiceFault = {
   description: 'adds a member that never starts and has no vote, and removes it again',
   isInstant: true,
+  mayOverlap: true,
   timeoutMs: 15_000,
   begin: addAndRemoveLearner,
+};
+
+export const leadershipTransfer: ServiceFault = {
+  description: 'makes the leader hand over to another voter',
+  purpose: 'leadership',
+  mayOverlap: true,
+  begin: transferLeadership,
 };
 
 export const memberReplacement: ServiceFault = {
@@ -47,6 +61,7 @@ export const memberReplacement: ServiceFault = {
   purpose: 'membership',
   isolates: true,
   rebuilds: true,
+  mayOverlap: true,
   minNodes: 3,
   begin: { control: removeVoter },
   end: { control: restoreVoter },
@@ -67,24 +82,57 @@ function replacementKey(node: NodeId): string {
   return `replacementOf ${node}`;
 }
 
+/** The voters take turns. */
+async function transferLeadership(node: ProbedNode): Promise<Json> {
+  const { state = {} } = node;
+  const turn = Number(state['transferCount'] ?? 0);
+  state['transferCount'] = turn + 1;
+  const { header, ...list } = await askQuorum(node, LIST_PATH, {}).catch(refusedIf(400, 412));
+  const others = membersIn(list).filter(({ ID, isLearner }) => !isLearner && ID !== Object(header).member_id);
+  const successor = others[turn % others.length];
+  if (successor === undefined) throw unavailable('there is no other voter');
+  // 400 and 412: the node no longer leads, or the successor no longer votes.
+  await askQuorum(node, '/v3/maintenance/transfer-leadership', { targetID: successor.ID }).catch(refusedIf(400, 412));
+  return { to: successor.name ?? successor.ID };
+}
+
 async function addAndRemoveLearner(node: ProbedNode): Promise<Json> {
   const learner = unusedLearnerOf(node.state ?? {});
-  // An earlier change may have been interrupted before it could remove its member.
-  const { ID } = (await findUnusedLearner(node)) ?? (await addUnusedLearner(node, learner));
-  await removeUnusedLearner(node, ID, learner);
-  return { removed: [ID] };
+  const shared = performance.now() < (learner.latest?.sharedUntilMs ?? 0) ? learner.latest : undefined;
+  const latest = shared ?? { member: provideLearner(node, learner), sharedUntilMs: performance.now() + SHARED_MS };
+  learner.latest = latest;
+  try {
+    const { ID } = await latest.member;
+    // All but one of the removals are usually dropped, so the later ones do not wait for long.
+    const signal = shared === undefined ? node.signal : AbortSignal.any([node.signal, AbortSignal.timeout(SHARED_REMOVAL_MS)]);
+    await removeUnusedLearner({ ...node, signal }, ID, learner);
+    return { removed: [ID] };
+  } finally {
+    latest.sharedUntilMs = 0;
+  }
+}
+
+/** An earlier change may have been interrupted before it could remove its member. */
+async function provideLearner(node: Endpoint, learner: UnusedLearner): Promise<Member> {
+  return (await findUnusedLearner(node)) ?? (await addUnusedLearner(node, learner));
 }
 
 async function addUnusedLearner(node: Endpoint, learner: UnusedLearner): Promise<Member> {
   learner.openAdditions += 1;
   try {
-    const member = await addLearner(node, UNUSED_URL);
+    learner.additionCount += 1;
+    const member = await addLearner(node, UNUSED_URL, distinctUrl(learner.additionCount));
     learner.openAdditions -= 1;
     return member;
   } catch (cause) {
     if (Object(cause).status !== 503) learner.openAdditions -= 1;
     throw cause;
   }
+}
+
+/** etcd derives the id of a member from its addresses and the current second, so a further address allows many learners in a second. */
+function distinctUrl(count: number): string {
+  return `http://127.1.${(count >> 8) % 256}.${count % 256}:1`;
 }
 
 async function removeUnusedLearner(node: Endpoint, ID: string, learner: UnusedLearner): Promise<void> {
@@ -135,7 +183,7 @@ function describeLeftLearner({ id }: UnusedLearner): string {
 }
 
 function unusedLearnerOf(state: RunState): UnusedLearner {
-  state['unusedLearner'] ??= { id: undefined, openAdditions: 0 } satisfies UnusedLearner;
+  state['unusedLearner'] ??= { id: undefined, openAdditions: 0, additionCount: 0 } satisfies UnusedLearner;
   return state['unusedLearner'] as UnusedLearner;
 }
 
@@ -216,8 +264,8 @@ function membersIn({ members = [] }: JsonObject): Member[] {
   return members as Member[];
 }
 
-async function addLearner(node: Endpoint, url: string): Promise<Member> {
-  const { member } = await change(node, 'add', { peerURLs: [url], isLearner: true });
+async function addLearner(node: Endpoint, ...peerURLs: string[]): Promise<Member> {
+  const { member } = await change(node, 'add', { peerURLs, isLearner: true });
   return member as Member;
 }
 

@@ -2,9 +2,20 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { isJsonObject, type Json, type NodeId, type RunningCluster, type System } from '../../../src/core/index.ts';
 import { defineSystem, majority } from '../../../src/system/index.ts';
+import { drawsLimits } from '../editions.ts';
+import { batchFlags } from './batches.ts';
 import { client } from './client.ts';
 import { type ProbedNode, post, readVariables, refusedIf } from './gateway.ts';
-import { cleanUp, endpointOf, joinFlags, memberChange, memberReplacement, readVoters, removeEarlierLearner } from './members.ts';
+import {
+  cleanUp,
+  endpointOf,
+  joinFlags,
+  leadershipTransfer,
+  memberChange,
+  memberReplacement,
+  readVoters,
+  removeEarlierLearner,
+} from './members.ts';
 import { plans } from './plans.ts';
 import { snapshot } from './snapshot.ts';
 import { prefixRange } from './values.ts';
@@ -23,9 +34,24 @@ interface EtcdConfig {
   readonly serializableReads: boolean;
   /** `--snapshot-count`: after how many changes a node writes a snapshot. */
   readonly snapshotCount: number;
+  /** How many revisions a compaction deletes at a time. 0 keeps etcd's default. */
+  readonly compactionBatchLimit: number;
+  /** `--backend-batch-limit`: after how many changes a node commits its database. 0 keeps etcd's default. */
+  readonly backendBatchLimit: number;
+  /** `--strict-reconfig-check`. It refuses changes of members until all voters have been connected for five seconds, which faults seldom allow. */
+  readonly strictReconfigCheck: boolean;
 }
 
-const defaultConfig: EtcdConfig = { binary: 'etcd', heartbeatMs: 100, electionMs: 1000, serializableReads: false, snapshotCount: 1000 };
+const defaultConfig: EtcdConfig = {
+  binary: 'etcd',
+  heartbeatMs: 100,
+  electionMs: 1000,
+  serializableReads: false,
+  snapshotCount: 1000,
+  compactionBatchLimit: 0,
+  backendBatchLimit: 0,
+  strictReconfigCheck: false,
+};
 
 /** An unmodified etcd (3.4 or newer) from the PATH, reached through its JSON gateway. */
 export const etcd: System = defineSystem({
@@ -54,8 +80,8 @@ export const etcd: System = defineSystem({
             .join(','),
         ],
         ...['--heartbeat-interval', `${heartbeatMs}`, '--election-timeout', `${electionMs}`, '--snapshot-count', `${snapshotCount}`],
-        // The check refuses changes of members until all voters have been connected for five seconds, which faults seldom allow.
-        '--strict-reconfig-check=false',
+        `--strict-reconfig-check=${config.strictReconfigCheck === true}`,
+        ...batchFlags(config),
         ...joinFlags({ node, state }),
         ...args,
       ],
@@ -95,14 +121,29 @@ export const etcd: System = defineSystem({
       description: 'rewrites the database of a node, which serves nobody meanwhile',
       purpose: 'compaction',
       isInstant: true,
+      mayOverlap: true,
       begin: { method: 'POST', path: '/v3/maintenance/defragment', body: {} },
     },
     'member-change': memberChange,
-    compaction: { description: 'removes all old versions of the keys', purpose: 'compaction', isInstant: true, begin: compact },
+    compaction: {
+      description: 'removes all old versions of the keys',
+      purpose: 'compaction',
+      isInstant: true,
+      mayOverlap: true,
+      begin: compact,
+    },
     snapshot,
     'member-replacement': memberReplacement,
+    'leadership-transfer': leadershipTransfer,
   },
-  drawSettings: (draw) => ({ snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 100, 10]) }),
+  drawSettings: (draw, _kept, run) => ({
+    snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 100, 10]),
+    ...(drawsLimits(run) && {
+      compactionBatchLimit: draw('compactionBatchLimit', [0, 1]),
+      backendBatchLimit: draw('backendBatchLimit', [0, 1, 100]),
+      strictReconfigCheck: draw('strictReconfigCheck', [false, true]),
+    }),
+  }),
   defaultWorkload: 'kv',
   workloads: [lease],
   plans,
@@ -138,7 +179,9 @@ async function readState(node: ProbedNode): Promise<Json> {
   const keysHash = createHash('sha256').update(JSON.stringify(kvs)).digest('hex').slice(0, 16);
   // The members of an attached cluster have other names than its nodes, and most of its database is not the run's.
   if (keyPrefix !== undefined) return { raftState, term, commit, revision, keysHash, ownKeyCount: Number(count) };
-  const { hash = 0 } = await post(node, '/v3/maintenance/hash');
+  // In small batches, a compaction can take minutes.
+  const isCompactingSlowly = String(cmdline).includes('compaction-batch-limit');
+  const { hash = 0 } = isCompactingSlowly ? { hash: keysHash } : await post(node, '/v3/maintenance/hash');
   return { raftState, term, commit, revision, hash, keysHash, voters: await readVoters(node) };
 }
 

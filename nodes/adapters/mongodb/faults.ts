@@ -47,6 +47,7 @@ export const checkpoint: ServiceFault = {
   description: 'makes a server write a checkpoint of its data files',
   purpose: 'compaction',
   isInstant: true,
+  mayOverlap: true,
   timeoutMs: 2 * CHECKPOINT_MS,
   async begin(server) {
     const { ok } = await request(server, (database) => database.admin().command({ fsync: 1 }), CHECKPOINT_MS);
@@ -54,9 +55,18 @@ export const checkpoint: ServiceFault = {
   },
 };
 
+export const leadershipTransfer: ServiceFault = {
+  description: 'makes the primary step down in favour of a secondary that has caught up',
+  purpose: 'leadership',
+  mayOverlap: true,
+  timeoutMs: 2 * ANSWER_MS,
+  begin: requestStepDown,
+};
+
 export const memberRemoval: ServiceFault = {
   description: 'removes a member from the replica set, and adds it again with its data',
   purpose: 'membership',
+  mayOverlap: true,
   isolates: true,
   minNodes: 3,
   begin: { control: (cluster) => remove(cluster, { mustEmpty: false }) },
@@ -91,8 +101,7 @@ async function remove(cluster: ControlledCluster, { mustEmpty }: { readonly must
 async function stepDown(cluster: ControlledCluster, node: NodeId): Promise<NodeId> {
   const { state, signal } = cluster;
   const hello = (asked: NodeId) => request(serverOf(cluster, asked), (database) => database.command({ hello: 1 }));
-  const command = { replSetStepDown: STEP_DOWN_SECONDS, secondaryCatchUpPeriodSecs: STEP_DOWN_SECONDS - 1 };
-  await request(serverOf(cluster, node), (database) => database.admin().command(command));
+  await requestStepDown(serverOf(cluster, node));
   for (let waitedMs = 0; waitedMs < SUCCESSOR_MS; waitedMs += POLL_MS) {
     await delay(POLL_MS, undefined, { signal });
     const { primary: host } = await hello(node);
@@ -100,6 +109,12 @@ async function stepDown(cluster: ControlledCluster, node: NodeId): Promise<NodeI
     if (successor !== node && (await hello(successor))['isWritablePrimary'] === true) return successor;
   }
   throw refusal(`${node} has stepped down, but has no successor yet`);
+}
+
+async function requestStepDown(primary: Server): Promise<Json> {
+  const command = { replSetStepDown: STEP_DOWN_SECONDS, secondaryCatchUpPeriodSecs: STEP_DOWN_SECONDS - 1 };
+  const { ok } = await request(primary, (database) => database.admin().command(command));
+  return { ok };
 }
 
 /** Goes on from wherever the change stands. */

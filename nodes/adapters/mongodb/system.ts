@@ -3,7 +3,7 @@ import type { DirectedPlan, RunningCluster, System } from '../../../src/core/ind
 import { type Configured, defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
 import { collectionName, databaseName, driverFor, onServer, port, replicaSet, serverOf } from './driver.ts';
-import { checkpoint, cleanUp, memberRemoval, memberReplacement } from './faults.ts';
+import { checkpoint, cleanUp, leadershipTransfer, memberRemoval, memberReplacement } from './faults.ts';
 import { defaultConfig, drawSettings, launch } from './server.ts';
 import { converged, fetchMemberStatus, learnMembers, readStatus } from './status.ts';
 
@@ -53,7 +53,12 @@ export const mongodb: System = defineSystem({
   sharedData: 'one collection for all runs, `keys` in the database `faultline`',
   defaultWorkload: 'register',
   otherWorkloads: ['kv', 'set', 'list-append'],
-  faults: { checkpoint, 'member-removal': memberRemoval, 'member-replacement': memberReplacement },
+  faults: {
+    checkpoint,
+    'member-removal': memberRemoval,
+    'member-replacement': memberReplacement,
+    'leadership-transfer': leadershipTransfer,
+  },
   defaultFaults: [
     'partition-leader',
     'kill-leader',
@@ -65,6 +70,7 @@ export const mongodb: System = defineSystem({
     'checkpoint',
     'member-removal',
     'member-replacement',
+    'leadership-transfer',
   ],
   durable: true,
   plans,

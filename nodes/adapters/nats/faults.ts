@@ -8,11 +8,20 @@ const FILLER_COUNT = 20;
 const FILLER_BYTES = 500_000;
 /** The bucket keeps only the last value of a key, so a catch-up has both large messages and gaps. */
 const FILLER_KEY_COUNT = 4;
+const STEP_DOWN_MS = 2000;
 
 export const streamUpdate: ServiceFault = {
   description: 'changes the description of the stream',
   isInstant: true,
+  mayOverlap: true,
   begin: ({ host, ports }) => asOperator({ host, port: ports.client }, updateDescription),
+};
+
+export const leadershipTransfer: ServiceFault = {
+  description: 'makes the leader of the stream step down in favour of another replica',
+  purpose: 'leadership',
+  mayOverlap: true,
+  begin: ({ host, ports }) => asOperator({ host, port: ports.client }, stepDown),
 };
 
 export const snapshot: ServiceFault = {
@@ -29,6 +38,13 @@ export async function updateDescription({ manager }: Connection): Promise<Json> 
   const description = `updated at ${new Date().toISOString()}`;
   await manager.streams.update(stream, { description });
   return { description };
+}
+
+async function stepDown({ nats }: Connection): Promise<Json> {
+  const answer = await nats.request(`$JS.API.STREAM.LEADER.STEPDOWN.${stream}`, '', { timeout: STEP_DOWN_MS });
+  const { error } = answer.json<{ error?: { description: string } }>();
+  if (error !== undefined) throw refusal(error.description);
+  return null;
 }
 
 async function forceSnapshot(cluster: ControlledCluster): Promise<Json> {

@@ -1,8 +1,9 @@
 import { type DirectedPlan, majorityOf, quorum, type System } from '../../../src/core/index.ts';
 import { defineSystem } from '../../../src/system/index.ts';
+import { withLimit } from '../editions.ts';
 import { bucketClient, listClient } from './bucket.ts';
 import { defaultConfig, launch } from './config.ts';
-import { snapshot, streamUpdate } from './faults.ts';
+import { leadershipTransfer, snapshot, streamUpdate } from './faults.ts';
 import { cleanUp, memberReplacement } from './members.ts';
 import { describeStream, fetchReport, haveReplicasConverged, readStatus } from './status.ts';
 import { watchClient } from './watch.ts';
@@ -41,7 +42,7 @@ export const nats: System = defineSystem({
   whoServes: quorum((nodeCount) => Math.max(majorityOf(nodeCount), nodeCount - 1)),
   tolerates: (kind) => kind !== 'bit-rot',
   timing: () => ({ roundMs: 1000, failoverMs: [4000, 10_000] }),
-  faults: { 'stream-update': streamUpdate, snapshot, 'member-replacement': memberReplacement },
+  faults: { 'stream-update': streamUpdate, snapshot, 'member-replacement': memberReplacement, 'leadership-transfer': leadershipTransfer },
   cleanUp,
   durable: true,
   // A server acknowledges writes before it syncs them, so the power cut of even one node can lose some. Kills lose none.
@@ -58,9 +59,10 @@ export const nats: System = defineSystem({
     'stream-update',
     'snapshot',
     'member-replacement',
+    'leadership-transfer',
   ],
   // The thresholds for snapshots are constants of the server.
-  drawSettings: (draw) => ({ catchUpWindowBytes: draw('catchUpWindowBytes', [0, 16_384, 1_048_576]) }),
+  drawSettings: (draw, _kept, run) => ({ catchUpWindowBytes: draw('catchUpWindowBytes', withLimit([0, 16_384, 1_048_576], 1, run)) }),
   workloads: [putList, getPut],
   plans: {
     'power-cuts': powerCuts,

@@ -117,11 +117,13 @@ export const ovsdb: System = defineSystem({
     'log-compaction': {
       description: 'makes a node replace its log by a snapshot; a leader steps down for that',
       isInstant: true,
+      mayOverlap: true,
       begin: ({ host, ports }) => ask({ host, port: ports.status }, compact),
     },
     'election-timer': {
       description: 'makes the leader change how long nodes wait for a leader, by a millisecond',
       isInstant: true,
+      mayOverlap: true,
       target: 'leader',
       begin: ({ host, ports, state = {} }) => ask({ host, port: ports.status }, (control) => changeElectionTimer(control, state)),
     },

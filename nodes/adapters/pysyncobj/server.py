@@ -3,11 +3,13 @@
 Reads are replicated like writes, because the library promises nothing for others. A command that the library reports as discarded has
 certainly no effect.
 """
-import json, sys
+import json, os, sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pysyncobj import FAIL_REASON, SyncObj, SyncObjConf, SyncObjException, replicated
 
 own, others, peer_port, client_port, folder = sys.argv[1:]
+compaction_entries = int(os.environ.get('COMPACTION_ENTRIES', 0))
+batch_bytes = int(os.environ.get('BATCH_BYTES', 0))
 
 class Store(SyncObj):
     def __init__(self):
@@ -15,10 +17,16 @@ class Store(SyncObj):
             bindAddress='127.0.0.1:' + peer_port,
             journalFile=folder + '/journal',
             connectionRetryTime=0.5,
-            # The journal is the only copy on disk, so neither its length nor its age may cause a compaction.
+            # Without a dump, the journal is the only copy on disk, so neither its length nor its age may cause a compaction.
             logCompactionMinEntries=10**9,
             logCompactionMinTime=10**9,
         )
+        if compaction_entries > 0:
+            conf.fullDumpFile = folder + '/dump'
+            conf.logCompactionMinEntries = compaction_entries
+        if batch_bytes > 0:
+            conf.logCompactionBatchSize = batch_bytes
+            conf.appendEntriesBatchSizeBytes = batch_bytes
         super(Store, self).__init__(own, [other for other in others.split(',') if other], conf)
         self.data = {}
 

@@ -1,15 +1,20 @@
 import { fileURLToPath } from 'node:url';
-import { type DirectedPlan, type FaultStep, isJsonObject, type Ms, type System } from '../../../src/core/index.ts';
+import { type DirectedPlan, type FaultStep, isJsonObject, type JsonObject, type Ms, type System } from '../../../src/core/index.ts';
 import { defineSystem, error, httpClient, majority, ok, sameStatus } from '../../../src/system/index.ts';
+import { drawsLimits } from '../editions.ts';
 
 interface PySyncObjConfig {
   /** The interpreter that has the package `pysyncobj`. */
   readonly python: string;
   /** Whether nodes answer reads from their own copies, which may be stale. */
   readonly localReads: boolean;
+  /** `logCompactionMinEntries`: a node with more entries replaces them by a dump of its data. 0: it never does. */
+  readonly compactionEntries: number;
+  /** `logCompactionBatchSize` and `appendEntriesBatchSizeBytes`: how much of a dump or of its log a leader sends at once. 0 keeps the defaults. */
+  readonly batchBytes: number;
 }
 
-const defaultConfig: PySyncObjConfig = { python: 'python3', localReads: false };
+const defaultConfig: PySyncObjConfig = { python: 'python3', localReads: false, compactionEntries: 0, batchBytes: 0 };
 
 const plans: Readonly<Record<string, DirectedPlan>> = {
   'power-cuts': {
@@ -59,6 +64,7 @@ export const pysyncobj: System = defineSystem({
         ],
         ...[`${ports.peer}`, `${ports.client}`, dataFolder, ...args],
       ],
+      env: { COMPACTION_ENTRIES: `${config.compactionEntries ?? 0}`, BATCH_BYTES: `${config.batchBytes ?? 0}` },
       listens: { client: ports.client, peer: ports.peer },
     };
   },
@@ -73,6 +79,8 @@ export const pysyncobj: System = defineSystem({
   tolerates: (kind) => kind !== 'bit-rot',
   timing: () => ({ roundMs: 100, failoverMs: [400, 1400] }),
   otherWorkloads: ['register'],
+  drawSettings: (draw, _kept, run): JsonObject =>
+    drawsLimits(run) ? { compactionEntries: draw('compactionEntries', [0, 2, 50]), batchBytes: draw('batchBytes', [0, 64, 1024]) } : {},
   plans,
   client: httpClient({
     request: ({ f, key, value = null, readOnly = false }, _, { config }) => ({

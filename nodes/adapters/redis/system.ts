@@ -85,6 +85,7 @@ export const redis: System = defineSystem({
       description: 'makes a node replace its log of writes by a shorter one, in the background',
       purpose: 'compaction',
       isInstant: true,
+      mayOverlap: true,
       begin: ({ host, ports }) => ask({ host, port: ports.client }, rewriteLog),
     },
   },

@@ -25,6 +25,7 @@ const membership = { purpose: 'membership', isolates: true, minNodes: 3, begin: 
 export const memberRemoval: ServiceFault = {
   ...membership,
   description: 'removes a server from the ensemble, and adds it again with its data',
+  mayOverlap: true,
   end: { control: (cluster) => restoreVoter(cluster, { empties: false }) },
 };
 

@@ -17,6 +17,8 @@ export const defaultConfig = {
   beforeReads: 'write',
   /** `snapCount`: after at most so many transactions, a server writes a snapshot and begins a new log file. */
   snapshotCount: 100_000,
+  /** `maxBatchSize`: how many transactions a server writes before it syncs its log. 0 keeps the default. */
+  syncBatchSize: 0,
 };
 
 export const ports = { client: 2181, peer: 3888, quorum: 2888 };
@@ -75,10 +77,11 @@ function initialSettings({ hosts, dataFolder, config }: Launch): string {
 }
 
 /** Settings for the command line, where a user's options can replace them. Those in `zoo.cfg` would replace the user's. */
-export function propertiesOf({ snapshotCount }: typeof defaultConfig): string[] {
+export function propertiesOf({ snapshotCount, syncBatchSize }: typeof defaultConfig): string[] {
   const digest = createHash('sha1').update(SUPERUSER_LOGIN).digest('base64');
   return [
     `-Dzookeeper.snapCount=${snapshotCount}`,
+    ...(syncBatchSize > 0 ? [`-Dzookeeper.maxBatchSize=${syncBatchSize}`] : []),
     `-Dzookeeper.snapSizeLimitInKb=${LOG_SIZE_MAX_KIB}`,
     `-Dzookeeper.DigestAuthenticationProvider.superDigest=super:${digest}`,
   ];

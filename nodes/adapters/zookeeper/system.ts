@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FaultlineError, isJsonObject, type RunningCluster, type System } from '../../../src/core/index.ts';
 import { defineSystem, majority } from '../../../src/system/index.ts';
+import { drawsLimits } from '../editions.ts';
 import { client } from './client.ts';
 import { ask, isServing, serverOf } from './commands.ts';
 import { cleanUp, memberRemoval, memberReplacement, votersIn } from './members.ts';
@@ -82,7 +83,10 @@ export const zookeeper: System = defineSystem({
     'member-removal',
     'member-replacement',
   ],
-  drawSettings: (draw) => ({ snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 1000, 200]) }),
+  drawSettings: (draw, _kept, run) => ({
+    snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 1000, 200]),
+    ...(drawsLimits(run) && { syncBatchSize: draw('syncBatchSize', [0, 1]) }),
+  }),
   durable: true,
   plans,
   client,

@@ -22,11 +22,11 @@ import { drawFromTable, type FaultSupport, leastNodes, possibleRandomFaults } fr
 import { buildPlan, type Expansion, faultSupport, nodeNames, resolvePlan, resolveSystemAndWorkload } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawSettings, unhurried, variantsFor } from './draw-cluster.ts';
-import { withDrawnScenario } from './draw-scenario.ts';
+import { withDrawnScenario, withLongScenario } from './draw-scenario.ts';
 import { drawSimulation } from './draw-simulation.ts';
 import { type Fixed, type Kept, keptSettings } from './kept.ts';
 import { randomPlan } from './random-plan.ts';
-import { isSeedOfAllScenarios, isSeedOfScenarios, seedSharesOf } from './seed-shares.ts';
+import { isSeedOfAllScenarios, isSeedOfScenarios, longScenarioOf, seedSharesOf } from './seed-shares.ts';
 import { swarmPlan } from './swarm-plan.ts';
 
 /** Many stores cannot run on fewer than three nodes. */
@@ -47,7 +47,9 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   if (fixedNodesOf(system) !== undefined)
     return resolvePlan(swarmPlan({ ...entry, nemesis: { ...nemesis, ...extent } }, seed, 'swarm', kept, systems, world), systems);
 
-  const config = drawSettings(system, seed, { ...system.config, ...entry.system.config }, kept.config);
+  const ofLongScenario = nemesis.only === undefined ? longScenarioPlan(entry, seed, own, systems, world) : undefined;
+  if (ofLongScenario !== undefined) return resolvePlan(ofLongScenario, systems);
+  const config = drawSettings(system, entry, seed, kept.config);
   if (nemesis.only !== undefined)
     return resolvePlan(variedPlan({ ...entry, system: { ...entry.system, config } }, seed, kept, systems, world), systems);
   const support = faultSupport(system, world, config, entry);
@@ -66,6 +68,17 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const limits = { maxIdleFaults: 0.9, ...kept.limits };
   const ofSwarm = { ...kept, limits, nodes: true, faults: { ...kept.faults, only } };
   return resolvePlan(swarmPlan(varied, seed, 'swarm', ofSwarm, systems, world), systems);
+}
+
+/** Undefined unless the seed is for a scenario that needs a whole run, and the system can have it. */
+function longScenarioPlan(entry: SuiteEntry, seed: number, own: Kept, systems: Systems, world: WorldName): Plan | undefined {
+  const { system } = resolveSystemAndWorkload(entry, systems);
+  const name = longScenarioOf(seed, seedSharesOf(entry, system, world));
+  if (name === undefined || entry.nemesis.kind !== 'random') return undefined;
+  const kept = unhurried(own, entry, seed, systems, 'unusual');
+  const config = drawSettings(system, entry, seed, kept.config, 'unusual');
+  const varied = { ...entry, system: { ...entry.system, config }, nemesis: { ...entry.nemesis, hasAllScenarios: true as const } };
+  return withLongScenario(buildPlan(varied, seed, systems, world), name, system);
 }
 
 /** Undefined if the run would have few of the scenarios. Like a seed of a swarm, such a run leaves its open goals to the others. */

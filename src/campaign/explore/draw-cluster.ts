@@ -1,6 +1,17 @@
 /** Draws the size and the settings of a cluster. */
 
-import { type JsonObject, type Ms, type NodeId, type ResolvedSystem, type SystemPlan, type Systems, timingOf } from '../../core/index.ts';
+import {
+  type DrawSetting,
+  editionOf,
+  type JsonObject,
+  type Ms,
+  type NodeId,
+  type ResolvedSystem,
+  type SystemPlan,
+  type Systems,
+  sameJson,
+  timingOf,
+} from '../../core/index.ts';
 import { drawFromTable } from '../../nemesis/index.ts';
 import { resolveSystemAndWorkload } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
@@ -13,20 +24,32 @@ export function drawNodeCount(seed: number): number {
   return drawFromTable(seed, 'nodes', nodeCounts);
 }
 
-/** The settings of a run: `kept` stays unchanged, the system draws others, and the rest comes from `config`. */
-export function drawSettings(system: ResolvedSystem, seed: number, config: JsonObject, kept: JsonObject): JsonObject {
-  const drawn = system.catalog.drawSettings?.((name, values) => drawFromTable(seed, name, values), kept);
-  return { ...config, ...drawn, ...kept };
+/** `unusual` leaves out the first value of each setting, which the default run of the search has had. */
+export type SettingValues = 'all' | 'unusual';
+
+/** The settings of a run: `kept` stays unchanged, the system draws others, and the rest comes from the entry. */
+export function drawSettings(
+  system: ResolvedSystem,
+  entry: SuiteEntry,
+  seed: number,
+  kept: JsonObject,
+  among: SettingValues = 'all',
+): JsonObject {
+  const draw: DrawSetting = (name, values) => {
+    const unusual = among === 'all' ? [] : values.filter((value) => !sameJson(value, values[0] ?? null));
+    return drawFromTable(seed, name, unusual.length === 0 ? values : unusual);
+  };
+  const drawn = system.catalog.drawSettings?.(draw, kept, { edition: editionOf(entry) });
+  return { ...system.config, ...entry.system.config, ...drawn, ...kept };
 }
 
 /** On a busy machine, real processes that replace their leader sooner than this would do nothing else. */
 const localFailoverMinMs: Ms = 250;
 
 /** Keeps the timing of the entry if the one of this seed is too fast for real processes. */
-export function unhurried(kept: Kept, entry: SuiteEntry, seed: number, systems: Systems): Kept {
+export function unhurried(kept: Kept, entry: SuiteEntry, seed: number, systems: Systems, among: SettingValues = 'all'): Kept {
   const { system } = resolveSystemAndWorkload(entry, systems);
-  const stated = { ...system.config, ...entry.system.config };
-  const isHasty = timingOf(system, drawSettings(system, seed, stated, kept.config)).failoverMs[0] < localFailoverMinMs;
+  const isHasty = timingOf(system, drawSettings(system, entry, seed, kept.config, among)).failoverMs[0] < localFailoverMinMs;
   return isHasty ? { ...kept, config: { ...entry.system.config, ...kept.config } } : kept;
 }
 

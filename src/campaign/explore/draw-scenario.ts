@@ -1,7 +1,7 @@
 /** Narrows a plan with all scenarios to a short run of one of them. Successive seeds take the scenarios in turn. */
 
 import { registrationOf } from '../../agenda/index.ts';
-import { type Agenda, drawOrder, type Ms, type Plan, type ResolvedSystem, timingOf } from '../../core/index.ts';
+import { type Agenda, type AimsPlan, drawOrder, type Ms, type Plan, type ResolvedSystem, timingOf } from '../../core/index.ts';
 import { skippedPhases, withMajorityPhase, withOnlyScenario, workloadNamed } from '../../run/index.ts';
 import type { Kept } from './kept.ts';
 import { singleScenarioNumber } from './seed-shares.ts';
@@ -21,10 +21,9 @@ export function withDrawnScenario(plan: Plan, system: ResolvedSystem, kept: Kept
   const { aims, seed, load, phases } = plan;
   if (aims?.agenda === undefined) return undefined;
   const drawnFrom = candidatesOf(aims.agenda);
-  const workload = workloadNamed(plan.workload.name, system);
   for (const name of orderOfSeed(drawnFrom, seed)) {
-    const alone = withMajorityPhase(withOnlyScenario({ ...plan, aims }, { name, isRequired: false }, system), system);
-    if (alone.aims === undefined || skippedPhases({ plan: alone, system, workload }) !== undefined) continue;
+    const alone = narrowedTo(name, { ...plan, aims }, system);
+    if (alone === undefined) continue;
     return {
       ...alone,
       load: { ...load, ratePerSecond: kept.load.ratePerSecond ?? Math.min(load.ratePerSecond || RATE_MAX, RATE_MAX) },
@@ -33,6 +32,27 @@ export function withDrawnScenario(plan: Plan, system: ResolvedSystem, kept: Kept
     };
   }
   return undefined;
+}
+
+/** The same for a scenario that needs a whole run. Undefined also if the entry leaves it out for another reason. */
+export function withLongScenario(plan: Plan, name: string, system: ResolvedSystem): Plan | undefined {
+  const { aims } = plan;
+  const item = aims?.agenda?.items.find(({ scenario }) => scenario === name);
+  const isDue = item?.state === 'left-out' && item.reasons.every((reason) => reason === 'needs-own-run');
+  const alone = aims !== undefined && isDue ? narrowedTo(name, { ...plan, aims }, system) : undefined;
+  if (alone === undefined) return undefined;
+  const safetyMs = registrationOf(name)?.ownSeedMs ?? alone.phases.safetyMs;
+  return { ...alone, phases: { ...alone.phases, safetyMs }, aims: { ...alone.aims, drawnFrom: [name], overtimeMs: 0 } };
+}
+
+type PlanWithAims = Plan & { readonly aims: AimsPlan };
+
+/** Undefined if the scenario is known to be skipped. */
+function narrowedTo(name: string, plan: PlanWithAims, system: ResolvedSystem): PlanWithAims | undefined {
+  const alone = withMajorityPhase(withOnlyScenario(plan, { name, isRequired: false }, system), system);
+  const { aims } = alone;
+  const workload = workloadNamed(plan.workload.name, system);
+  return aims === undefined || skippedPhases({ plan: alone, system, workload }) !== undefined ? undefined : { ...alone, aims };
 }
 
 function timeLimitMsOf(name: string, plan: Plan, system: ResolvedSystem): Ms {

@@ -1,27 +1,50 @@
 /** Which seeds of a search have scenarios. The shares are fixed, so the run of a seed never depends on the results of others. */
 
 import { fixedNodesOf, hasDefault, type ResolvedSystem, type WorldName, worldNamed } from '../../core/index.ts';
+import { filePoints, overlappingTasks } from '../../scenarios/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 
 /**
  * - `real`: a cluster takes seconds to start, so most runs have many scenarios in a row.
+ * - `real-with-long`: the same, but some seeds have one scenario that needs a whole run, if the system can have it.
  * - `whole-runs`: a simulated default run costs as much as twenty swarm runs, so it gets few of the seeds.
  * - `single-scenarios`: one scenario costs about as much as two swarm runs, so it gets more of them.
  */
-export type SeedShares = 'real' | 'whole-runs' | 'single-scenarios';
+export type SeedShares = 'real' | 'real-with-long' | 'whole-runs' | 'single-scenarios';
 
 /** With single scenarios, one in this many seeds has one. */
 const SINGLE_SCENARIO_PERIOD = 2;
 
+/**
+ * The seeds of `real-with-long` in the order of a search, by their remainder. Ten minutes have room for about three of them after the
+ * default run. The third has all other scenarios.
+ */
+const LONG_CYCLE: readonly { readonly remainder: number; readonly scenario?: string }[] = [
+  { remainder: 1, scenario: overlappingTasks.name },
+  { remainder: 2, scenario: filePoints.name },
+  { remainder: 4 },
+  { remainder: 3 },
+  { remainder: 5, scenario: filePoints.name },
+  { remainder: 0 },
+];
+
 /** An application has no cluster to vary, and most of its scenarios need the links that a whole run has seen. */
 export function seedSharesOf(entry: SuiteEntry, system: ResolvedSystem, world: WorldName): SeedShares {
-  if (worldNamed(world).realProcesses) return 'real';
-  return hasDefault(entry, 'single-scenario-seeds') && fixedNodesOf(system) === undefined ? 'single-scenarios' : 'whole-runs';
+  const isCluster = fixedNodesOf(system) === undefined;
+  if (worldNamed(world).realProcesses) return isCluster && hasDefault(entry, 'long-scenario-seeds') ? 'real-with-long' : 'real';
+  return isCluster && hasDefault(entry, 'single-scenario-seeds') ? 'single-scenarios' : 'whole-runs';
+}
+
+/** The scenario that fills the run of this seed. If the system cannot have it, the seed has what it would have with `real`. */
+export function longScenarioOf(seed: number, shares: SeedShares): string | undefined {
+  if (shares !== 'real-with-long') return undefined;
+  return LONG_CYCLE.find(({ remainder }) => remainder === seed % LONG_CYCLE.length)?.scenario;
 }
 
 export function isSeedOfScenarios(seed: number, shares: SeedShares): boolean {
   switch (shares) {
     case 'real':
+    case 'real-with-long':
       return seed % 3 !== 0;
     case 'whole-runs':
       return seed % 5 === 0;
@@ -34,6 +57,7 @@ export function isSeedOfScenarios(seed: number, shares: SeedShares): boolean {
 export function isSeedOfAllScenarios(seed: number, shares: SeedShares): boolean {
   switch (shares) {
     case 'real':
+    case 'real-with-long':
       return seed % 3 === 1;
     case 'whole-runs':
       return seed % 10 === 0;
@@ -53,6 +77,11 @@ export function singleScenarioNumber(seed: number): number {
  */
 export function deepSeedOf(firstSeed: number, round: number, shares: SeedShares): number {
   if (shares === 'single-scenarios') return firstSeed + round;
+  if (shares === 'real-with-long') {
+    const { length } = LONG_CYCLE;
+    const cycle = Math.floor(firstSeed / length) + Math.ceil(round / length);
+    return cycle * length + (LONG_CYCLE[(round - 1) % length]?.remainder ?? 0);
+  }
   let distance = 1;
   while (!isSeedOfAllScenarios(firstSeed + distance, shares)) distance += 1;
   if (round === 1) return firstSeed + distance;

@@ -134,7 +134,7 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
           leastNodes(kept.faults, faultSupport(system, world, {}, entry)),
         ),
       );
-  const config = drawSettings(system, seed, { ...system.config, ...entry.system.config }, kept.config);
+  const config = drawSettings(system, entry, seed, kept.config);
   const timing = timingOf(system, config);
   return {
     ...entry,

@@ -8,6 +8,7 @@ import {
   type JsonObject,
   type Ms,
   type NodeId,
+  newestEdition,
   type Plan,
   type ResolvedSystem,
   type ScriptedOperation,
@@ -211,12 +212,17 @@ function moved(step: FaultStep, ms: Ms): FaultStep {
 export function drawnSettings({ catalog: { drawSettings } }: ResolvedSystem): JsonObject[] {
   if (drawSettings === undefined) return [];
   const choices: { name: string; at: number }[] = [];
-  const first = drawSettings((name, values) => {
-    for (const at of values.keys()) if (at > 0) choices.push({ name, at });
-    return valueAt(values, 0);
-  }, {});
+  const newest = { edition: newestEdition };
+  const first = drawSettings(
+    (name, values) => {
+      for (const at of values.keys()) if (at > 0) choices.push({ name, at });
+      return valueAt(values, 0);
+    },
+    {},
+    newest,
+  );
   const changes = choices.map((choice) => {
-    const other = drawSettings((name, values) => valueAt(values, name === choice.name ? choice.at : 0), {});
+    const other = drawSettings((name, values) => valueAt(values, name === choice.name ? choice.at : 0), {}, newest);
     return Object.fromEntries(Object.entries(other).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(first[name])));
   });
   // A value that is listed several times, to be drawn more often, changes nothing.

@@ -2,10 +2,27 @@
  * A default run in the world `local` may get FUSE disks, for its power cuts. The user has not asked for them, so they must not make the run
  * fail. If they may have, its verdict does not count, and the run is repeated on plain disks, without power cuts.
  */
-import { type Finding, isKnown, type Plan, type RunVerdict } from '../../core/index.ts';
+import {
+  askedScenarioOf,
+  type FaultReport,
+  type Finding,
+  filePatternOf,
+  heldOperationOf,
+  holdsOperation,
+  isKnown,
+  type Plan,
+  type RunVerdict,
+} from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
 import { explainOutcome } from '../../report/index.ts';
 import { diskLacks, isLivenessFinding } from '../../run/index.ts';
+
+/** Whether the user has named a scenario, a step or a trigger that works only on FUSE disks. */
+export function asksForFileWatches(plan: Plan): boolean {
+  const { aims, faults } = plan;
+  if (aims?.watchesFiles === true) return askedScenarioOf(plan)?.isRequired === true;
+  return faults.some((step) => holdsOperation(step) || (filePatternOf(step.when) ?? filePatternOf(step.until)) !== undefined);
+}
 
 /** Why the verdict of a run on such disks does not count, as a clause. Undefined if it counts. */
 export function whyPlainDisks(verdict: RunVerdict, plan: Plan): string | undefined {
@@ -36,10 +53,11 @@ function lacksItsScenario({ scenarios = [] }: RunVerdict, { aims }: Plan): boole
   return results.length > 0 && results.every(({ state }) => state === 'unavailable');
 }
 
-/** A plain run could not confirm such a failure, and until the power cut the nodes have worked on these disks. */
+/** A plain run could not confirm such a failure, and until the power cut or the held operation the nodes have worked on these disks. */
 function failedAfterPowerCut({ results, faults }: RunVerdict): boolean {
   const failedAtMs = leadingFinding(results)?.finding.when?.toMs ?? Number.POSITIVE_INFINITY;
-  return faults.some(({ kind, beganAtMs }) => kind === 'power-cut' && beganAtMs !== undefined && beganAtMs <= failedAtMs);
+  const needsSuchDisks = ({ kind, effect }: FaultReport): boolean => kind === 'power-cut' || heldOperationOf(effect) !== undefined;
+  return faults.some((fault) => needsSuchDisks(fault) && fault.beganAtMs !== undefined && fault.beganAtMs <= failedAtMs);
 }
 
 function asClause(text: string): string {

@@ -33,7 +33,7 @@ import { removeRuns } from '../../store/index.ts';
 import type { RunResult } from '../campaign-result.ts';
 import { Gate } from '../gate/index.ts';
 import { type PlannedRuns, type RunPosition, runPosition } from '../planned-runs.ts';
-import { isWrongAnswer, whyPlainDisks } from './plain-disks.ts';
+import { asksForFileWatches, isWrongAnswer, whyPlainDisks } from './plain-disks.ts';
 import { openPool, type Pool, type PoolWorker } from './pool.ts';
 import { runInProcess, SimulationProcess, type WorkerEvents } from './process.ts';
 
@@ -141,7 +141,7 @@ async function carryOut(run: ActiveRun, options: PlanPoolOptions, uncaught: Repo
   const current = { expansion, position, found, uncaught, ...defined({ remark: run.remark }) };
   if (!worldNamed(plan.world).realProcesses) return await simulate(run, current, options);
   const hasUnaskedPowerCuts = plan.isShrunk !== true && (hasDefaultFaults === true || !namesPowerCuts(plan));
-  const carry = hasUnaskedPowerCuts && needsPrivateMounts(expansion) ? runOnFuseOrPlainDisks : runOnProcesses;
+  const carry = hasUnaskedPowerCuts && !asksForFileWatches(plan) && needsPrivateMounts(expansion) ? runOnFuseOrPlainDisks : runOnProcesses;
   return await carry(run, current, options);
 }
 

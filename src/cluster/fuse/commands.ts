@@ -32,7 +32,8 @@ export type DiskCommand =
   | { readonly type: 'change'; readonly change: NodeChange }
   | { readonly type: 'rule'; readonly fault: string; readonly rule?: LastingDiskRule | undefined }
   | { readonly type: 'exempt'; readonly isExempt: boolean }
-  | { readonly type: 'sync' | 'boot' | 'stall' | 'switch-off' | 'cut' | 'record' | 'classes' };
+  | { readonly type: 'classes'; readonly withStarts: boolean }
+  | { readonly type: 'sync' | 'boot' | 'stall' | 'switch-off' | 'cut' | 'record' };
 
 /** Commands are answered in order. A command that fails ends the process. */
 export interface CommandMessage {

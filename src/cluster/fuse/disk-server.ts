@@ -131,9 +131,9 @@ export class DiskServer {
     await this.#ask(node, { type: 'change', change });
   }
 
-  /** The operations that the node has made while it was up. */
-  async classes(node: NodeId): Promise<readonly OperationClass[]> {
-    return (await this.#ask(node, { type: 'classes' })).classes ?? [];
+  /** The operations that the node has made while it was up. `withStarts`: those of its starts come first, in entries of their own. */
+  async classes(node: NodeId, { withStarts = false }: { readonly withStarts?: boolean } = {}): Promise<readonly OperationClass[]> {
+    return (await this.#ask(node, { type: 'classes', withStarts })).classes ?? [];
   }
 
   /** The calls on all disks so far, if the settings have `output`. */

@@ -67,7 +67,7 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
       await watched.change(command.change);
       return {};
     case 'classes':
-      return { classes: watched.classes };
+      return { classes: command.withStarts ? [...watched.classesOfStarts, ...watched.classes] : watched.classes };
     case 'record':
       recording?.look();
       if (recording?.hasLostOutput()) report({ event: 'output-lost' });

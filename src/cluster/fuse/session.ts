@@ -86,6 +86,8 @@ export class Session {
   /** The pages that the kernel has read, and may have in its cache. */
   #readPages = new WeakMap<Inode, Blocks>();
   #hasLacked = false;
+  /** The kernel's id of the request that is being answered. */
+  #current = 0n;
 
   /** `device`: the descriptor of /dev/fuse that was mounted. */
   constructor(device: number, volume: Volume, disk: FaultyDisk, storage: string, watchers: Watchers) {
@@ -137,6 +139,7 @@ export class Session {
 
   #receive(bytes: Buffer): void {
     const request = new Request(bytes);
+    this.#current = request.unique;
     try {
       const parts = this.#answer(request);
       if (parts !== undefined) this.#send(encodeReply(request.unique, 0, parts));
@@ -273,7 +276,7 @@ export class Session {
   /** Lets the watches see the call. Throws `held` if the call must wait, so nothing may have changed before. */
   #admit(call: VolumeCall): { readonly operation: FileOperation | undefined; readonly error?: DiskError | undefined } {
     const operation = classifyVolumeCall(this.#volume, call);
-    const effect = operation && this.#watchers.watched.meet(operation);
+    const effect = operation && this.#watchers.watched.meet(operation, this.#current);
     if (effect === 'hold') throw held;
     return { operation, error: effect };
   }

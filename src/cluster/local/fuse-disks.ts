@@ -155,10 +155,11 @@ function watchesOf(server: DiskServer, listeners: WatchListeners, holds: Map<str
         if (listeners.delete(id)) setImmediate(() => server.setWatch(id, undefined).catch(ignoreFailure));
       };
     },
-    classes(nodes, done) {
-      const all = Promise.all(nodes.filter((node) => server.has(node)).map((node) => server.classes(node)));
+    classes(nodes, done, withStarts = false) {
+      const all = Promise.all(nodes.filter((node) => server.has(node)).map((node) => server.classes(node, { withStarts })));
       all.then((classes) => setImmediate(done, classes.flat()), ignoreFailure);
     },
+    isHolding: (node) => [...holds.values()].some((hold) => hold.node === node && !hold.hasPassed),
   };
 }
 

@@ -186,6 +186,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       return open.calls.call({ name: `setUp of ${node}`, config: launch.config, bound, act }, done);
     },
     spawned() {
+      disks.changed?.(node, 'starting');
       open.outages.end(node);
       noteStart(open, node);
       open.containers.explainWait(node);
@@ -454,7 +455,8 @@ function fileWatches({ disks: { files }, drive }: OpenCluster): Pick<Disks, 'fil
           drive.atFinish(remove);
           return remove;
         },
-        classes: (asked, done) => files.classes(asked, drive.bound(done)),
+        classes: (asked, done, withStarts) => files.classes(asked, drive.bound(done), withStarts),
+        isHolding: files.isHolding,
       },
     }),
   };

@@ -6,6 +6,8 @@ import {
   faultKindOf,
   filePatternOf,
   hasDefault,
+  holdsOperation,
+  isTraced,
   type Ms,
   type NodeLaunch,
   notesDurable,
@@ -81,15 +83,20 @@ export function localCapabilities(platform: NodeJS.Platform = process.platform, 
   };
 }
 
+const IMAGES_WANTED = 'FAULTLINE_DISK=image replaces them';
+
 /** What real processes support on this machine. With namespaces of their own, FUSE disks take the place of images and `strace`. */
 export function realCapabilities({ privateNamespaces }: Pick<World, 'privateNamespaces'>, plan: Pick<Plan, 'edition'> = {}): Capabilities {
   const local = localCapabilities();
   if (!privateNamespaces && !hasDefault(plan, 'fuse-disks-in-local')) return local;
-  if (!privateNamespaces) return { ...local, separateDisks: canHaveImagesOrFuse, disksNeed: 'FUSE disks or root' };
+  if (!privateNamespaces) {
+    const watchesFiles = () => (wantsImages() ? IMAGES_WANTED : canUsePrivateMounts());
+    return { ...local, separateDisks: canHaveImagesOrFuse, disksNeed: 'FUSE disks or root', watchesFiles };
+  }
   return {
     separateDisks: canMountFuse,
     dropsPackets: true,
-    watchesFiles: () => (wantsImages() ? 'FAULTLINE_DISK=image replaces them' : canMountFuse()),
+    watchesFiles: () => (wantsImages() ? IMAGES_WANTED : canMountFuse()),
     can(kind) {
       if (!needsFuseDisk(kind)) return local.can(kind);
       const disks = canMountFuse();
@@ -123,10 +130,13 @@ export function chooseDiskMethod(
   { privateNamespaces }: World,
   system: ResolvedSystem,
   kinds: readonly string[],
-  plan: Partial<Pick<Plan, 'faults' | 'edition'>> = {},
+  plan: Partial<Pick<Plan, 'faults' | 'edition' | 'aims'>> = {},
 ): DiskMethod {
-  const { faults: steps = [] } = plan;
-  if (privateNamespaces && steps.some(({ when, until }) => filePatternOf(when) ?? filePatternOf(until))) return 'fuse';
+  const { faults: steps = [], aims } = plan;
+  if (aims?.watchesFiles === true || steps.some(holdsOperation)) return 'fuse';
+  // In the world `local`, the nodes of a traced system may write events of that name.
+  const mayWatch = privateNamespaces || (hasDefault(plan, 'fuse-disks-in-local') && !isTraced(system));
+  if (mayWatch && steps.some(({ when, until }) => filePatternOf(when) ?? filePatternOf(until))) return 'fuse';
   const needsDisk = (kind: string): boolean =>
     (kind === 'power-cut' && !notesDurable(system)) ||
     (privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true);

@@ -177,7 +177,9 @@ export interface ServiceFault {
   readonly rebuilds?: true;
   /** The fault is over as soon as it is answered. */
   readonly isInstant?: true;
-  /** Which nodes a random schedule affects. Default: `one`. */
+  /** It is an operator's task that may run beside other such tasks, and beside itself. The scenario `overlapping-tasks` tries that. */
+  readonly mayOverlap?: true;
+  /** Which nodes a random schedule affects. Default: `one`, or `leader` for the purpose `leadership`. */
   readonly target?: string;
   /**
    * An affected node lies. Returns how many of `nodeCount` nodes may lie in a run: a random schedule lets only so many do it, always the same
@@ -190,9 +192,10 @@ export interface ServiceFault {
 
 /**
  * `snapshot`: afterwards, a follower that has been away can catch up only by a snapshot. `compaction`: it rewrites the files of a node.
- * `membership`: `begin` takes its target out of the voters, and `end` makes it a voter again.
+ * `membership`: `begin` takes its target out of the voters, and `end` makes it a voter again. `leadership`: the leader hands over
+ * to another node.
  */
-export const faultPurposes = ['snapshot', 'compaction', 'membership'] as const;
+export const faultPurposes = ['snapshot', 'compaction', 'membership', 'leadership'] as const;
 export type FaultPurpose = (typeof faultPurposes)[number];
 
 export type FaultRequest = Probe | LeaderRequest;

@@ -3,6 +3,7 @@
  * is drawn from the seed alone and is at most a minority. While some of these are lost, a fault that stops another node may leave no
  * majority until it ends; then service returns.
  */
+import { fileCalls } from '../file-operation.ts';
 import type { NodeId } from '../operation.ts';
 import { drawInteger, drawItem, drawOrder } from '../random.ts';
 import type { Ms } from '../time.ts';
@@ -39,6 +40,14 @@ const minDamaged = 3;
 
 export interface SlowDisk extends NodeFault<'slow-disk'> {
   readonly latencyMs: Ms;
+  readonly call?: (typeof fileCalls)[number];
+  readonly file?: string;
+  readonly occurrence?: number;
+}
+
+/** Whether the fault is a slow disk that holds one file operation, and delays no other. Only a FUSE disk can do that. */
+export function holdsOperation(spec: { readonly kind: string }): spec is SlowDisk & Required<Pick<SlowDisk, 'call'>> {
+  return spec.kind === 'slow-disk' && 'call' in spec;
 }
 
 const slownessMs: readonly (readonly [Ms, Ms])[] = [
@@ -49,9 +58,20 @@ const slownessMs: readonly (readonly [Ms, Ms])[] = [
 
 export const slowDisk: FaultDescription<SlowDisk> = {
   family: workingDisks,
-  does: 'delays syncs by up to the given latency; in simulation also other disk calls',
+  does: 'delays syncs by up to the given latency; in simulation also other disk calls. With `call`, it holds one file operation instead',
   goals: [{ of: 'disk', test: 'slow disks', event: 'has a slow disk' }],
-  fields: { ...onNodes, latencyMs: { holds: 'duration', about: 'A delayed call takes up to this much longer' } },
+  fields: {
+    ...onNodes,
+    latencyMs: { holds: 'duration', about: 'A delayed call takes up to this much longer' },
+    call: {
+      holds: 'choice',
+      among: fileCalls,
+      optional: true,
+      about: 'Only one such call is held, for the whole latency or until the fault ends. It needs FUSE disks',
+    },
+    file: { holds: 'text', optional: true, about: 'With `call`: its path in the data folder, where `*` stands for any characters' },
+    occurrence: { holds: 'count', optional: true, about: 'With `call`: the n-th such call is held, default the first' },
+  },
   acts: { on: 'disks', rule: ({ latencyMs }) => ({ kind: 'slow', latencyMs }) },
   needsTracer: true,
   delaysWrites: true,
@@ -66,7 +86,7 @@ export const slowDisk: FaultDescription<SlowDisk> = {
       1,
     ),
   },
-  detail: ({ latencyMs }) => ` ${latencyMs} ms`,
+  detail: ({ latencyMs, call, file = '*' }) => (call === undefined ? ` ${latencyMs} ms` : ` at ${call} ${file}`),
 };
 
 export const failedFsync: FaultDescription<NodeFault<'failed-fsync'>> = {

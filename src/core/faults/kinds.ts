@@ -14,14 +14,24 @@ import {
   type ServiceFault,
   soft,
 } from './description.ts';
-import { bitRot, diskLoss, failedFsync, fullDisk, misdirectedWrite, skippedFsync, slowDisk, truncatedFile } from './disks.ts';
+import {
+  bitRot,
+  diskLoss,
+  failedFsync,
+  fullDisk,
+  holdsOperation,
+  misdirectedWrite,
+  skippedFsync,
+  slowDisk,
+  truncatedFile,
+} from './disks.ts';
 import { pauseLoad } from './load.ts';
 import { corrupt, delay, drop, duplicate, hold, links, reorder, reset } from './messages.ts';
 import { cutLinks, partition } from './partition.ts';
 import { kill, pause, powerCut, restart } from './processes.ts';
 import { throttle } from './throttle.ts';
 
-export { cutLinks };
+export { cutLinks, holdsOperation };
 
 /**
  * Every kind of fault, by the `kind` of a step. The exported types are derived from this object, so the compiler requires the type of each
@@ -111,7 +121,17 @@ export function liesIn(faults: SystemFaults = {}): string[] {
 
 /** Whether only the scenarios that need the fault inject it, unless the user names it. */
 export function isForScenarios(fault: ServiceFault | undefined): boolean {
-  return fault?.purpose === 'snapshot' || fault?.purpose === 'membership';
+  return fault?.purpose !== undefined && fault.purpose !== 'compaction';
+}
+
+export function usualTargetOf({ target, purpose }: ServiceFault): string {
+  return target ?? (purpose === 'leadership' ? 'leader' : 'one');
+}
+
+function leastNodesFor({ minNodes, purpose }: ServiceFault): number {
+  if (minNodes !== undefined) return minNodes;
+  if (purpose === 'membership') return 3;
+  return purpose === 'leadership' ? 2 : 1;
 }
 
 export function isInstantFault({ isInstant, purpose, end }: ServiceFault): boolean {
@@ -119,7 +139,9 @@ export function isInstantFault({ isInstant, purpose, end }: ServiceFault): boole
 }
 
 function describeServiceFault(name: string, fault: ServiceFault): AnyFault {
-  const { description, about, purpose, target = 'one', minNodes = purpose === 'membership' ? 3 : 1 } = fault;
+  const { description, about, purpose } = fault;
+  const target = usualTargetOf(fault);
+  const minNodes = leastNodesFor(fault);
   const isolates = fault.isolates ?? purpose === 'membership';
   const isInstant = isInstantFault(fault);
   const draw = (seed: number, id: string, nodes: readonly NodeId[]) => {

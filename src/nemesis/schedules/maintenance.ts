@@ -62,7 +62,8 @@ export function isAddedTask({ id }: FaultStep): boolean {
 
 /** One request that any node carries out. */
 export function isTask(fault: ServiceFault | undefined): boolean {
-  return fault !== undefined && isInstantFault(fault) && fault.target === undefined && !isControl(fault.begin) && !isByLeader(fault.begin);
+  if (fault === undefined || fault.target !== undefined || fault.purpose === 'leadership') return false;
+  return isInstantFault(fault) && !isControl(fault.begin) && !isByLeader(fault.begin);
 }
 
 function canMeetTask(step: FaultStep): boolean {

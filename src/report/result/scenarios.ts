@@ -10,7 +10,7 @@ import {
   withoutOverlaps,
 } from '../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../findings/index.ts';
-import { describeUnseen, groupBy, type RunState } from '../words/index.ts';
+import { describeUnseen, groupBy, plural, type RunState } from '../words/index.ts';
 
 const DURATION_MIN_MS: Ms = 50;
 
@@ -37,7 +37,7 @@ export interface PlayedScenario {
   /** Absent if it has only chosen the faults of a later phase, or run beside others. */
   readonly durationMs?: Ms;
   readonly downtime?: { readonly ms: Ms; readonly isCutShort?: true };
-  /** What failed, or what was missing. Absent for a pass that has seen its situation. */
+  /** What failed, or what was missing. A pass that has seen its situation has only the count of its points, if it has any. */
   readonly remark?: string;
 }
 
@@ -110,7 +110,14 @@ function judgeScenario(
   const situations = tested.flatMap(({ situation }) => situation ?? []);
   const [first] = situations;
   const isSeen = first === undefined || situations.some((each) => each.isSeen);
-  return isSeen ? { outcome: 'passed' } : { outcome: 'passed', remark: describeUnseen(first) };
+  return { outcome: 'passed', ...defined({ remark: isSeen ? describePoints(results) : describeUnseen(first) }) };
+}
+
+/** `12 of 31 points reached`. Undefined if these scenarios have none. */
+export function describePoints(results: readonly ScenarioResult[]): string | undefined {
+  const all = results.flatMap(({ points }) => points ?? []);
+  const sumOf = (field: 'seen' | 'reached'): number => all.reduce((sum, points) => sum + points[field], 0);
+  return all.length === 0 ? undefined : `${sumOf('reached')} of ${plural(sumOf('seen'), 'point')} reached`;
 }
 
 /** One attempt may serve several places. */

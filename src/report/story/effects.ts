@@ -13,6 +13,7 @@ export function describeEffect(effect: Json | undefined, epochName: string): str
     ...onProcesses(effect),
     ...onDisks(effect),
     ...ofOwnFault(effect),
+    ...ofPairs(effect),
     ...aftermath(effect),
     ...onLeader(effect, epochName),
   ];
@@ -48,11 +49,12 @@ function onProcesses({ exited, stopped, restarted, settings, unchanged, skewed, 
   ];
 }
 
-function onDisks({ loss, damaged, delayed, failed, skipped }: JsonObject): string[] {
+function onDisks({ loss, damaged, delayed, failed, skipped, heldOperation }: JsonObject): string[] {
   const damages = Array.isArray(damaged) ? damaged.filter(isJsonObject) : [];
   return [
     ...entriesOrEmpty(loss).flatMap(([node, lost]) => (isJsonObject(lost) ? describeLoss(node, lost) : [])),
     ...damages.map(({ node, file, offset }) => `damaged ${file} on ${node} at offset ${offset}`),
+    ...(typeof heldOperation === 'string' ? [`held ${heldOperation}`] : []),
     ...counted(delayed, (count) => `delayed ${plural(count, 'disk call')}`),
     ...counted(failed, (count) => `${plural(count, 'disk call')} failed`),
     ...counted(skipped, (count) => `skipped ${plural(count, 'disk call')}`),
@@ -75,6 +77,16 @@ function ofOwnFault({ actions, answer = null, answers, doneAtMs, isProven, isUnp
       ([node, value]) => `done for ${node}${value === null ? '' : `, with the answer ${readableJson(value)}`}`,
     ),
     ...entriesOrEmpty(doneAtMs).map(([node, timesMs]) => `done ${plural([timesMs].flat().length, 'time')} for ${node}`),
+  ];
+}
+
+function ofPairs({ requests, unanswered }: JsonObject): string[] {
+  const { overlapped, done, failed } = isJsonObject(requests) ? requests : ({} as JsonObject);
+  return [
+    ...counted(overlapped, (count) => `${plural(count, 'pair')} of requests overlapped`),
+    ...counted(done, (count) => `${plural(count, 'request')} succeeded`),
+    ...counted(failed, (count) => `${formatCount(count)} did not`),
+    ...(unanswered === undefined ? [] : ['a healthy cluster left one unanswered']),
   ];
 }
 

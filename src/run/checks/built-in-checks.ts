@@ -28,7 +28,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
   {
     name: 'liveness',
     findingNames: {
-      rules: ['core-restless', 'core-stuck', 'no-convergence', 'no-answer', 'did-not-come-back', 'no-recovery'],
+      rules: ['core-restless', 'core-stuck', 'no-convergence', 'no-answer', 'did-not-come-back', 'no-recovery', 'task-unanswered'],
       anomalies: ['liveness violated'],
     },
     description: 'After the heal, all nodes converge and answer; in the majority phase, a majority serves without the other nodes.',
@@ -36,7 +36,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       property:
         'After every fault has ended and every stopped node was started again, the nodes become ready, satisfy `converged` within a bound, and serve clients. In a majority phase, a majority must serve without the other nodes, twice, and must not keep replacing its leader.',
       broken:
-        'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve.',
+        'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve, a task in `overlapping-tasks` that a healthy cluster never answers.',
       cannotSee:
         "What happens after the bounds. Real processes get [extra time](../concepts.md) to restart and converge; if they need it, the report says `slow`. Time in which the harness stood still does not count. A finding is inconclusive if the run was [starved](../concepts.md#starved-runs) after its load, or if it rests on an exception in a module's `status`. Without final reads, a node that stops answering clients is at most inconclusive.",
       from: "TigerBeetle's VOPR, which heals a core only and asks it to converge: a livelock under a lasting one-way partition does not show where every fault ends.",

@@ -23,8 +23,17 @@ export function createPlannedView(options: PlannedViewOptions): PlannedView {
     clusters: servicesThatFailOver({ system, config, args, nodes, services, workload, support }),
     isDurable: durabilityOf(system, plan),
     losesMessages: support.messages,
+    whyNoFileWatches: () => whyNoFileWatches(options, support),
     ...defined({ whyImpossible: explainerOfWorld(options, support) }),
   };
+}
+
+function whyNoFileWatches({ plan, adviceOnPowerCuts: onPlainDisks }: PlannedViewOptions, support: FaultSupport): string | undefined {
+  if (plan.aims?.watchesFiles === true) return undefined;
+  if (support.isSimulated) return 'Use real processes, because only their FUSE disks can hold a file operation';
+  const files = support.files();
+  if (files !== true) return `It needs FUSE disks: ${files}`;
+  return onPlainDisks === undefined ? undefined : 'It needs FUSE disks, on which this run has failed';
 }
 
 /** Undefined if the scenarios' own advice holds. */

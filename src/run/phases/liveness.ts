@@ -38,6 +38,7 @@ import {
   type StatusResponses,
   silentNodes,
 } from './statuses.ts';
+import { unansweredTaskFindings } from './unanswered-tasks.ts';
 
 /** What the phases after the load have shown so far. A field is absent if its phase did not begin or did not finish. */
 export interface LivenessEvidence {
@@ -63,6 +64,8 @@ export interface LivenessEvidence {
   statusException?: string | undefined;
   /** Starts that took too long, and how they ended. */
   late?: readonly LateEvidence[];
+  /** Their effects name the requests that got no answer. */
+  faults?: readonly FaultReport[];
   /** Number of operations in the whole run that were answered `ok`. */
   okCount?: number;
   /** Whether an operation that changes something has succeeded. */
@@ -97,6 +100,7 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
     ...lateFindings(evidence.late, plan),
     ...convergenceFindings(evidence, plan, system).map((finding) => withDivergence(finding, evidence.convergence?.divergence)),
     ...answerFindings(evidence, plan),
+    ...unansweredTaskFindings(evidence.faults ?? []),
   ];
   const rest = resultWithoutFindings(evidence, plan, system, recovery.doubt);
   if (findings.length === 0) return rest;

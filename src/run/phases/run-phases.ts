@@ -220,6 +220,7 @@ class Phases implements RunPhases {
       ...defined({ failoverMaxMs, epochName: leadingEpochName(system), faults: system.catalog.faults }),
       whoServes,
       isNodeSilent: (node, found) => this.#isNodeSilent(node, found),
+      servedAtMs: () => this.#activity.servedAtMs,
       isBackground: (id) => isInBackground(options.decisions.toPlan(), id),
     });
     const activity = this.#watchActivity();
@@ -727,7 +728,7 @@ class Phases implements RunPhases {
     const evidence = this.#wholeEvidence();
     const faults = markedIfOutside(this.#nemesis.reports(), plan, system);
     remarks.push(...remarksOnFaults(faults, system, this.#lagsOutside));
-    const liveness = this.#withoutUnsent(this.#recovery.liveness(evidence));
+    const liveness = this.#withoutUnsent(this.#recovery.liveness({ ...evidence, faults }));
     const ofScenarios = this.#faults.verdict(faults, this.#majorityResult(plan, liveness));
     const dialled = seesLinks(plan) ? cluster.links.used() : undefined;
     const crashed = this.#watch.deaths.map(({ node }) => node);

@@ -3,7 +3,7 @@ import { agendaOf, chooseAgenda, earlierFieldsOf, narrowAgenda } from '../../age
 import { type AimsPlan, defined, type Plan, type ResolvedSystem, type ScenarioSelection, type ScenarioTurn } from '../../core/index.ts';
 import { majorityServes } from '../../scenarios/index.ts';
 import { faultSupport } from './expand.ts';
-import { agendaSubjectOf, aimsOfAgenda, neededTimeMs } from './scenarios.ts';
+import { agendaSubjectOf, aimsOfAgenda, neededTimeMs, withLightLoadIfNeeded } from './scenarios.ts';
 import { workloadNamed } from './systems.ts';
 
 type PlanWithAims = Plan & { readonly aims: AimsPlan };
@@ -24,7 +24,7 @@ export function withOnlyScenario(plan: PlanWithAims, only: ScenarioSelection, sy
   const { agenda, scenarioFaults } = chooseAgenda(request, subject);
   const allFaults = [...new Set([...(stored.scenarioFaults ?? []), ...scenarioFaults])];
   const chosen = aimsOfAgenda(agenda, allFaults, subject.support, timeLimitMs);
-  return alone(plan, { ...stored, ...chosen, ...defined({ outagesMs: stored.outagesMs }), only }, system);
+  return withLightLoadIfNeeded(alone(plan, { ...stored, ...chosen, ...defined({ outagesMs: stored.outagesMs }), only }, system), system);
 }
 
 /** For `shrink`: with these scenarios of its run in a row, and a majority phase only if it is the last. Undefined if the run had none. */

@@ -35,7 +35,7 @@ export function namesPowerCuts({ faults, aims }: Plan): boolean {
 export function withoutPowerCuts({ faults, aims, ...plan }: Plan): Plan {
   const steps = faults.map((step): FaultStep => (step.kind === 'power-cut' ? { ...step, kind: 'kill' } : step));
   if (aims === undefined) return { ...plan, faults: steps };
-  const { randomFaults: chosen, scenarioFaults = [], agenda, ...rest } = aims;
+  const { randomFaults: chosen, scenarioFaults = [], agenda, watchesFiles: _watchesFiles, ...rest } = aims;
   const ofScenarios = scenarioFaults.filter((name) => !cutsPower(name));
   return {
     ...plan,

@@ -1,5 +1,5 @@
 /** What the agenda needs to know of a system, and what its scenarios add to a plan: time, clients with roles, and quicker polls. */
-import { type AgendaSubject, earlierFieldsOf, FAILOVER_NODES_MIN, hasGroup, scenarioNamed } from '../../agenda/index.ts';
+import { type AgendaSubject, earlierFieldsOf, FAILOVER_NODES_MIN, hasGroup, registrationOf, scenarioNamed } from '../../agenda/index.ts';
 import {
   type Agenda,
   type AimsPlan,
@@ -35,6 +35,7 @@ const TIME_LIMIT_MIN_MS: Ms = 28_000;
 const TIME_LIMIT_MAX_MS: Ms = 60_000;
 const POLL_MIN_MS: Ms = 25;
 const POLL_MAX_MS: Ms = 200;
+const LIGHT_RATE = 30;
 
 /** A failover scenario alone gets about four repeats. Any other one is at each of its places at least once, however long that takes. */
 const ALONE_FAILOVERS = 10;
@@ -75,8 +76,10 @@ export function agendaSubjectOf<Planned extends PlanBeforeFaults>(
 /** The fields of a plan that follow from its agenda, and from the further faults of its scenarios. */
 export function aimsOfAgenda(agenda: Agenda, scenarioFaults: readonly string[], support: FaultSupport, timeLimitMs: Ms): Partial<AimsPlan> {
   const faultsWithPurpose = scenarioFaults.filter((name) => support.faults[name]?.purpose !== undefined);
+  const wantsWatches = agenda.items.some(({ scenario, state }) => state === 'selected' && registrationOf(scenario)?.watchesFiles === true);
   return {
     ...earlierFieldsOf(agenda),
+    ...(wantsWatches && support.files() === true && { watchesFiles: true }),
     ...(faultsWithPurpose.length > 0 && { faultsWithPurpose }),
     ...(agenda.groups.includes('application') && { outagesMs: outagesWithin(timeLimitMs, support.isSimulated) }),
     ...(scenarioFaults.length > 0 && { scenarioFaults }),
@@ -131,7 +134,19 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
   // A single scenario has to be triggered, however few operations its faults let through.
   const limits = plan.aims?.only === undefined ? plan.limits : { ...plan.limits, minOkDuringFaults: 0, ...entry.limits, maxIdleFaults: 1 };
   const timed = { ...(isTimeOpen ? endingAtEvidence(plan, system) : plan), limits, phases: { ...plan.phases, safetyMs: timeLimitMs } };
-  return hasGroup(plan, 'failover') ? watchingFailovers(timed, entry, system, workload) : timed;
+  return withLightLoadIfNeeded(hasGroup(plan, 'failover') ? watchingFailovers(timed, entry, system, workload) : timed, system);
+}
+
+/** For a plan whose only scenario sends many requests of its own. */
+export function withLightLoadIfNeeded<Planned extends Plan>(plan: Planned, system: ResolvedSystem): Planned {
+  const { aims, load, phases } = plan;
+  if (aims?.only === undefined || aims.allowsFullSpeed !== true || scenarioNamed(aims.only.name, system).needsLightLoad !== true)
+    return plan;
+  return {
+    ...plan,
+    load: { ...load, ratePerSecond: LIGHT_RATE },
+    phases: phases.statusIntervalMs === undefined ? phases : { ...phases, statusIntervalMs: POLL_MAX_MS },
+  };
 }
 
 /**

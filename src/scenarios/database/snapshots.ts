@@ -28,12 +28,15 @@ const common = {
   usesAnyFault: true,
   needs: ['failover'],
   places: (view: FullScenarioView) => view.clusters,
-  unavailable(_service: ServiceView, view: FullScenarioView): string | undefined {
-    const remedies = faultsFor('snapshot', view).map((fault) => unlessAllowed(fault, view));
-    if (remedies.length > 0) return remedies.includes(undefined) ? undefined : remedies[0];
-    return view.reportsSnapshots() ? undefined : "If nodes catch up by snapshots, declare a fault with `purpose: 'snapshot'`";
-  },
+  unavailable: (_service: ServiceView, view: FullScenarioView) => unlessSnapshotsArrive(view),
 } as const;
+
+/** The remedy if no node can be made to catch up by a snapshot. */
+export function unlessSnapshotsArrive(view: FullScenarioView): string | undefined {
+  const remedies = faultsFor('snapshot', view).map((fault) => unlessAllowed(fault, view));
+  if (remedies.length > 0) return remedies.includes(undefined) ? undefined : remedies[0];
+  return view.reportsSnapshots() ? undefined : "If nodes catch up by snapshots, declare a fault with `purpose: 'snapshot'`";
+}
 
 export const snapshotCatchUp: FullScenario<ServiceView> = {
   ...common,
@@ -158,7 +161,7 @@ export const outdatedSnapshot: FullScenario<ServiceView> = {
   },
 };
 
-interface Absence {
+export interface Absence {
   readonly node: NodeId;
   readonly cut: readonly string[];
   readonly snapshotCount: number;
@@ -183,7 +186,7 @@ function* returnWithLongerLog(cluster: ScenarioCluster, context: FullScenarioCon
 }
 
 /** Partitions the node, and has the others drop the entries that it misses. The nodes `away` are partitioned already. */
-function* leaveBehind(
+export function* leaveBehind(
   node: NodeId,
   cluster: ScenarioCluster,
   context: FullScenarioContext,
@@ -208,7 +211,7 @@ function* leaveBehind(
   return { node, cut, snapshotCount: view.replicas.snapshotCountOf(node) };
 }
 
-function* resetLinks(node: NodeId, others: readonly NodeId[], context: FullScenarioContext): ScenarioSteps {
+export function* resetLinks(node: NodeId, others: readonly NodeId[], context: FullScenarioContext): ScenarioSteps {
   if (!context.view.allows('reset')) return;
   yield* context.heal(yield* context.inject({ kind: 'reset', from: [node], to: others, bothWays: true }, { mayBeIdle: true }));
 }
