@@ -1,0 +1,99 @@
+/** The scenarios `file-points` and `overlapping-tasks`, on one small store with planted bugs, as an ordinary user. */
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { reportMissing } from '../../../nodes/test-programs.ts';
+import { canUsePrivateMounts } from '../../../src/cluster/local/private-mounts.ts';
+import type { RunVerdict } from '../../../src/core/index.ts';
+import { isOrdinaryUser, Project } from '../support/test-containers.ts';
+import { writeTaskStore } from '../support/test-task-store.ts';
+
+const possible = isOrdinaryUser ? canUsePrivateMounts() : 'no ordinary user can read this checkout';
+if (possible !== true) reportMissing(`FUSE disks of an ordinary user (${possible})`);
+
+let project: Project;
+beforeEach(() => {
+  project = new Project();
+});
+afterEach(() => project.remove());
+
+async function run(bug: Parameters<typeof writeTaskStore>[1], args: string[], suite: object = {}) {
+  const [verdict] = await project.run(writeTaskStore(project.folder, bug, suite), ...args);
+  if (verdict === undefined) throw new Error('no run');
+  return verdict;
+}
+
+const rulesOf = ({ results }: RunVerdict): string[] => Object.values(results).flatMap(({ findings }) => findings.map(({ rule }) => rule));
+const heldOf = ({ faults }: RunVerdict): string[] => faults.flatMap(({ effect }) => Object(effect).heldOperation ?? []);
+
+describe.skipIf(possible !== true)('file-points', () => {
+  const points = ['--scenario', 'file-points', '--stop-on-violation'];
+
+  it('reaches every point of a correct store, and ends when none is left', async () => {
+    const verdict = await run('none', [...points, '--time-limit', '5m']);
+    expect(verdict.outcome).toBe('pass');
+    const ofCompaction = verdict.scenarios?.find(({ place }) => place === 'compaction')?.points;
+    expect(ofCompaction?.seen).toBeGreaterThanOrEqual(5);
+    expect(ofCompaction?.reached).toBe(ofCompaction?.seen);
+    expect(heldOf(verdict)).toContain('rename log.tmp to log on n1');
+    expect(verdict.faults.map(({ kind }) => kind)).toContain('power-cut');
+    expect(verdict.faults.at(-1)?.endedAtMs).toBeLessThan(240_000);
+  });
+
+  it.each([
+    ['removes-log-first', 'compaction'],
+    ['rewrites-log-at-start', 'a start'],
+  ] as const)('finds %s, and so does its stored plan', async (bug, place) => {
+    const verdict = await run(bug, points);
+    expect(verdict.outcome).toBe('violation');
+    expect(verdict.scenarios?.find((result) => result.place === place)?.points?.reached).toBeGreaterThan(0);
+    expect((await project.run('results/latest/plan.json', '--stop-on-violation'))[0]?.outcome).toBe('violation');
+  });
+
+  it('says why a store that is not durable cannot have it', async () => {
+    const { all, exitCode } = await project.faultline('run', writeTaskStore(project.folder, 'not-durable'), ...points);
+    expect(exitCode).toBe(2);
+    expect(all).toContain('does not declare that it keeps its writes');
+  });
+});
+
+describe.skipIf(possible !== true)('a slow disk with `call`', () => {
+  it('holds one operation, while other threads write and sync', async () => {
+    const schedule = [
+      { kind: 'slow-disk', target: 'n1', call: 'fsync', file: 'backup', latency: '1m', at: '500ms', for: '4s' },
+      { kind: 'backup', target: 'n1', at: '1s', for: '10ms' },
+    ];
+    const verdict = await run('none', [], { nemesis: { schedule }, timeLimit: '6s' });
+    expect(verdict.outcome).toBe('pass');
+    const [hold, backup] = verdict.faults;
+    expect(heldOf(verdict)).toEqual(['fsync backup on n1']);
+    expect(backup?.endedAtMs).toBeGreaterThanOrEqual(hold?.endedAtMs ?? Infinity);
+    expect(Object(backup?.effect).answers.n1.writesMeanwhile).toBeGreaterThan(0);
+  });
+});
+
+describe('overlapping-tasks', () => {
+  const overlaps = ['--scenario', 'overlapping-tasks', '--time-limit', '4s'];
+
+  it('passes a store that refuses a second request', async () => {
+    const verdict = await run('none', overlaps);
+    expect(verdict.outcome).toBe('pass');
+    const requests = verdict.faults.map(({ effect }) => Object(effect).requests);
+    expect(requests.some((each) => each?.overlapped > 0 && each.failed > 0)).toBe(true);
+  });
+
+  it('finds a crash, and its plan is shrunk to that task', async () => {
+    expect(rulesOf(await run('crashes-in-overlap', overlaps))).toEqual(['node-died']);
+    const { all, exitCode } = await project.faultline('shrink', 'results/latest');
+    expect(exitCode, all).toBe(0);
+    expect(all).toContain('overlapping-tasks');
+  });
+
+  it('finds a request that is never answered', async () => {
+    const verdict = await run('drops-in-overlap', overlaps);
+    expect(verdict.outcome).toBe('violation');
+    expect(rulesOf(verdict)).toEqual(['task-unanswered']);
+  });
+
+  it('does not blame a task for an answer that comes late', async () => {
+    expect((await run('answers-late', overlaps)).outcome).toBe('pass');
+  });
+});

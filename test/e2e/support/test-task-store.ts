@@ -1,0 +1,87 @@
+/** One durable node with a log, and two tasks: a compaction, and a backup that runs beside the writes. */
+import { writeSmallSystem } from './test-small-system.ts';
+
+type Bug =
+  | 'none'
+  | 'not-durable'
+  | 'removes-log-first'
+  | 'rewrites-log-at-start'
+  | 'crashes-in-overlap'
+  | 'drops-in-overlap'
+  | 'answers-late';
+
+const atStart = `
+  const path = (name) => dataFolder + '/' + name;
+  const entry = (key, value) => '<' + JSON.stringify(key) + '=' + JSON.stringify(value) + '>';
+  const everything = () => [...store].map(([key, value]) => entry(key, value)).join('');
+  const syncFolder = () => fs.fsyncSync(fs.openSync(dataFolder));
+  let log = fs.openSync(path('log'), 'a+');
+  for (const [, key, value] of fs.readFileSync(log, 'utf8').matchAll(/<([^<>\\0]+)=([^<>\\0]+)>/g)) store.set(JSON.parse(key), JSON.parse(value));
+  if (bug === 'rewrites-log-at-start') {
+    fs.ftruncateSync(log);
+    fs.writeSync(log, everything());
+  }
+  fs.fsyncSync(log);
+  syncFolder();
+  let isBackingUp = false;
+  let writeCount = 0;
+
+  function compact() {
+    if (bug === 'removes-log-first') fs.unlinkSync(path('log'));
+    fs.writeFileSync(path('log.tmp'), everything(), { flush: true });
+    fs.renameSync(path('log.tmp'), path('log'));
+    syncFolder();
+    fs.closeSync(log);
+    log = fs.openSync(path('log'), 'a');
+  }
+
+  async function backUp(response) {
+    const answer = (status, body) => response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+    if (isBackingUp && bug === 'crashes-in-overlap') throw new Error('two backups');
+    if (isBackingUp && bug === 'drops-in-overlap') return;
+    if (isBackingUp) return setTimeout(answer, bug === 'answers-late' ? 25_000 : 0, 409, {});
+    isBackingUp = true;
+    const countBefore = writeCount;
+    await fs.promises.writeFile(path('backup'), everything());
+    const file = await fs.promises.open(path('backup'));
+    await file.sync();
+    await file.close();
+    isBackingUp = false;
+    answer(200, { writesMeanwhile: writeCount - countBefore });
+  }`;
+
+const atOperation = `
+  if (request.url === '/backup') return void backUp(response);
+  if (request.url === '/compact') {
+    compact();
+    return response.end('{}');
+  }
+  const asked = JSON.parse(decodeURIComponent(request.url.slice(1)));
+  if (asked.f === 'write') {
+    fs.writeSync(log, entry(asked.key, asked.value));
+    fs.fsyncSync(log);
+    writeCount += 1;
+  }`;
+
+/** Returns the name of its suite. */
+export function writeTaskStore(folder: string, bug: Bug, suite: object = {}): string {
+  const fields = `
+    durable: ${bug !== 'not-durable'},
+    operations: ['read', 'write'],
+    faults: {
+      compaction: { description: 'rewrites the log', purpose: 'compaction', begin: { method: 'POST', path: '/compact' } },
+      backup: { description: 'copies the data', isInstant: true, mayOverlap: true, timeoutMs: 30_000, begin: { method: 'POST', path: '/backup' } },
+    },`;
+  const workload = { name: 'register', keys: 5, mix: { read: 70, write: 30 } };
+  const usual = {
+    edition: 2,
+    nemesis: { scenarios: true },
+    timeLimit: undefined,
+    workload,
+    rate: 60,
+    attemptTimeout: '20s',
+    operationTimeout: '20s',
+  };
+  writeSmallSystem(folder, 'store', { atStart: `const bug = '${bug}'; ${atStart}`, atOperation, fields }, { ...usual, ...suite });
+  return 'store.yaml';
+}
