@@ -69,7 +69,7 @@ export interface FileWatches {
   isHolding(node: NodeId): boolean;
 }
 
-export interface WatchedPattern extends FilePattern {
+interface WatchedPattern extends FilePattern {
   /** Only this operation is held, and at most for this time. Such a watch also sees a node that starts. */
   readonly aloneForMs?: Ms;
 }

@@ -2,6 +2,7 @@
  * Changes of etcd's members. A removed member exits, and its id is barred for good. So a node can only return empty, as a new member:
  * it joins as a learner, and is promoted when it has caught up.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type {
   ClusterAfterRun,
   ControlledCluster,
@@ -31,7 +32,7 @@ interface UnusedLearner {
   openAdditions: number;
   additionCount: number;
   /** etcd allows only one learner, so changes that overlap share it, and both remove it. */
-  latest?: { readonly member: Promise<Member>; sharedUntilMs: number };
+  latest?: { readonly member: Promise<Member>; readonly fromMs: number } | undefined;
 }
 
 /** The address of the learner that never starts. Faultline recognizes its own member by it. */
@@ -98,18 +99,27 @@ async function transferLeadership(node: ProbedNode): Promise<Json> {
 
 async function addAndRemoveLearner(node: ProbedNode): Promise<Json> {
   const learner = unusedLearnerOf(node.state ?? {});
-  const shared = performance.now() < (learner.latest?.sharedUntilMs ?? 0) ? learner.latest : undefined;
-  const latest = shared ?? { member: provideLearner(node, learner), sharedUntilMs: performance.now() + SHARED_MS };
-  learner.latest = latest;
+  const { latest } = learner;
+  const lagMs = performance.now() - (latest?.fromMs ?? 0);
+  if (latest !== undefined && lagMs < SHARED_MS) return removeSharedLearner(node, await latest.member, lagMs, learner);
+  const own = { member: provideLearner(node, learner), fromMs: performance.now() };
+  learner.latest = own;
   try {
-    const { ID } = await latest.member;
-    // All but one of the removals are usually dropped, so the later ones do not wait for long.
-    const signal = shared === undefined ? node.signal : AbortSignal.any([node.signal, AbortSignal.timeout(SHARED_REMOVAL_MS)]);
-    await removeUnusedLearner({ ...node, signal }, ID, learner);
+    const { ID } = await own.member;
+    await removeUnusedLearner(node, ID, learner);
     return { removed: [ID] };
   } finally {
-    latest.sharedUntilMs = 0;
+    if (learner.latest === own) learner.latest = undefined;
   }
+}
+
+/** The removal comes as much later as this change has begun later. etcd usually drops it, so it does not wait for long. */
+async function removeSharedLearner(node: Endpoint, { ID }: Member, lagMs: number, learner: UnusedLearner): Promise<Json> {
+  await delay(lagMs);
+  const signal = AbortSignal.any([node.signal, AbortSignal.timeout(SHARED_REMOVAL_MS)]);
+  await change({ ...node, signal }, 'remove', { ID });
+  if (learner.id === ID) learner.id = undefined;
+  return { removed: [ID] };
 }
 
 /** An earlier change may have been interrupted before it could remove its member. */

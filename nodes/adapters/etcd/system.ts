@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { isJsonObject, type Json, type NodeId, type RunningCluster, type System } from '../../../src/core/index.ts';
 import { defineSystem, majority } from '../../../src/system/index.ts';
-import { drawsLimits } from '../editions.ts';
 import { batchFlags } from './batches.ts';
 import { client } from './client.ts';
 import { type ProbedNode, post, readVariables, refusedIf } from './gateway.ts';
@@ -136,9 +135,9 @@ export const etcd: System = defineSystem({
     'member-replacement': memberReplacement,
     'leadership-transfer': leadershipTransfer,
   },
-  drawSettings: (draw, _kept, run) => ({
+  drawSettings: (draw, _kept, edition = 1) => ({
     snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 100, 10]),
-    ...(drawsLimits(run) && {
+    ...(edition >= 2 && {
       compactionBatchLimit: draw('compactionBatchLimit', [0, 1]),
       backendBatchLimit: draw('backendBatchLimit', [0, 1, 100]),
       strictReconfigCheck: draw('strictReconfigCheck', [false, true]),

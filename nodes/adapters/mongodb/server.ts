@@ -1,7 +1,6 @@
 /** The settings of a MongoDB server, and how it starts. */
 import { type DrawSetting, defined, type JsonObject, type LaunchCommand, type NodeLaunch } from '../../../src/core/index.ts';
 import type { Configured } from '../../../src/system/index.ts';
-import { withLimit } from '../editions.ts';
 import { replicaSet } from './driver.ts';
 
 export const defaultConfig = {
@@ -55,11 +54,12 @@ export function launch({ host, dataFolder, config, args }: Configured<NodeLaunch
 }
 
 /** The oplog keeps its size: a member that falls off its end stays `RECOVERING` until an operator empties it. */
-export function drawSettings(draw: DrawSetting, _kept?: JsonObject, run?: { readonly edition: number }): JsonObject {
+export function drawSettings(draw: DrawSetting, _kept?: JsonObject, edition = 1): JsonObject {
+  const smallest = edition >= 2 ? [1] : [];
   return {
     checkpointSeconds: draw('checkpoint', [0, 1, 5]),
-    batchOperations: draw('batch', withLimit([0, 5, 50], 1, run)),
-    cloneBatchDocuments: draw('clone-batch', withLimit([0, 2], 1, run)),
+    batchOperations: draw('batch', [0, 5, 50, ...smallest]),
+    cloneBatchDocuments: draw('clone-batch', [0, 2, ...smallest]),
     oplogEntryOperations: draw('oplog-entry', [0, 1, 2]),
   };
 }

@@ -1,6 +1,5 @@
 import { type DirectedPlan, majorityOf, quorum, type System } from '../../../src/core/index.ts';
 import { defineSystem } from '../../../src/system/index.ts';
-import { withLimit } from '../editions.ts';
 import { bucketClient, listClient } from './bucket.ts';
 import { defaultConfig, launch } from './config.ts';
 import { leadershipTransfer, snapshot, streamUpdate } from './faults.ts';
@@ -62,7 +61,9 @@ export const nats: System = defineSystem({
     'leadership-transfer',
   ],
   // The thresholds for snapshots are constants of the server.
-  drawSettings: (draw, _kept, run) => ({ catchUpWindowBytes: draw('catchUpWindowBytes', withLimit([0, 16_384, 1_048_576], 1, run)) }),
+  drawSettings: (draw, _kept, edition = 1) => ({
+    catchUpWindowBytes: draw('catchUpWindowBytes', [0, 16_384, 1_048_576, ...(edition >= 2 ? [1] : [])]),
+  }),
   workloads: [putList, getPut],
   plans: {
     'power-cuts': powerCuts,

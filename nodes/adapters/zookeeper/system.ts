@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FaultlineError, isJsonObject, type RunningCluster, type System } from '../../../src/core/index.ts';
 import { defineSystem, majority } from '../../../src/system/index.ts';
-import { drawsLimits } from '../editions.ts';
 import { client } from './client.ts';
 import { ask, isServing, serverOf } from './commands.ts';
 import { cleanUp, memberRemoval, memberReplacement, votersIn } from './members.ts';
@@ -83,9 +82,9 @@ export const zookeeper: System = defineSystem({
     'member-removal',
     'member-replacement',
   ],
-  drawSettings: (draw, _kept, run) => ({
+  drawSettings: (draw, _kept, edition = 1) => ({
     snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 1000, 200]),
-    ...(drawsLimits(run) && { syncBatchSize: draw('syncBatchSize', [0, 1]) }),
+    ...(edition >= 2 && { syncBatchSize: draw('syncBatchSize', [0, 1]) }),
   }),
   durable: true,
   plans,

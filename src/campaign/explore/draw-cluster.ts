@@ -39,7 +39,7 @@ export function drawSettings(
     const unusual = among === 'all' ? [] : values.filter((value) => !sameJson(value, values[0] ?? null));
     return drawFromTable(seed, name, unusual.length === 0 ? values : unusual);
   };
-  const drawn = system.catalog.drawSettings?.(draw, kept, { edition: editionOf(entry) });
+  const drawn = system.catalog.drawSettings?.(draw, kept, editionOf(entry));
   return { ...system.config, ...entry.system.config, ...drawn, ...kept };
 }
 

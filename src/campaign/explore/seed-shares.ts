@@ -1,7 +1,6 @@
 /** Which seeds of a search have scenarios. The shares are fixed, so the run of a seed never depends on the results of others. */
 
 import { fixedNodesOf, hasDefault, type ResolvedSystem, type WorldName, worldNamed } from '../../core/index.ts';
-import { filePoints, overlappingTasks } from '../../scenarios/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 
 /**
@@ -20,11 +19,11 @@ const SINGLE_SCENARIO_PERIOD = 2;
  * default run. The third has all other scenarios.
  */
 const LONG_CYCLE: readonly { readonly remainder: number; readonly scenario?: string }[] = [
-  { remainder: 1, scenario: overlappingTasks.name },
-  { remainder: 2, scenario: filePoints.name },
+  { remainder: 1, scenario: 'overlapping-tasks' },
+  { remainder: 2, scenario: 'file-points' },
   { remainder: 4 },
   { remainder: 3 },
-  { remainder: 5, scenario: filePoints.name },
+  { remainder: 5, scenario: 'file-points' },
   { remainder: 0 },
 ];
 

@@ -212,17 +212,16 @@ function moved(step: FaultStep, ms: Ms): FaultStep {
 export function drawnSettings({ catalog: { drawSettings } }: ResolvedSystem): JsonObject[] {
   if (drawSettings === undefined) return [];
   const choices: { name: string; at: number }[] = [];
-  const newest = { edition: newestEdition };
   const first = drawSettings(
     (name, values) => {
       for (const at of values.keys()) if (at > 0) choices.push({ name, at });
       return valueAt(values, 0);
     },
     {},
-    newest,
+    newestEdition,
   );
   const changes = choices.map((choice) => {
-    const other = drawSettings((name, values) => valueAt(values, name === choice.name ? choice.at : 0), {}, newest);
+    const other = drawSettings((name, values) => valueAt(values, name === choice.name ? choice.at : 0), {}, newestEdition);
     return Object.fromEntries(Object.entries(other).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(first[name])));
   });
   // A value that is listed several times, to be drawn more often, changes nothing.

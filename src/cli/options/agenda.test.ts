@@ -142,7 +142,12 @@ it('lists a scenario of edition 2 only in that edition', async () => {
   const namesIn = async (flags: Command['flags']) =>
     agendaIn(await expansionOf({ system: 'raft', suite: undefined, flags })).items.map(({ scenario }) => scenario);
   const earlier = await namesIn({ edition: 1 });
-  expect((await namesIn({})).filter((name) => !earlier.includes(name))).toEqual(['unsynced-leader', 'busy-snapshots']);
+  expect((await namesIn({})).filter((name) => !earlier.includes(name))).toEqual([
+    'unsynced-leader',
+    'busy-snapshots',
+    'overlapping-tasks',
+    'file-points',
+  ]);
 });
 
 it.each<[string, Command, string, string]>([

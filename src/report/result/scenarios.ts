@@ -114,7 +114,7 @@ function judgeScenario(
 }
 
 /** `12 of 31 points reached`. Undefined if these scenarios have none. */
-export function describePoints(results: readonly ScenarioResult[]): string | undefined {
+function describePoints(results: readonly ScenarioResult[]): string | undefined {
   const all = results.flatMap(({ points }) => points ?? []);
   const sumOf = (field: 'seen' | 'reached'): number => all.reduce((sum, points) => sum + points[field], 0);
   return all.length === 0 ? undefined : `${sumOf('reached')} of ${plural(sumOf('seen'), 'point')} reached`;

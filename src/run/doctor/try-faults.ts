@@ -213,7 +213,7 @@ class FaultTrial {
     const { plan, system } = this.#expansion;
     const fault = system.catalog.faults?.[kind];
     const isCluster = plan.system.services === undefined && plan.system.nodes.length >= FAILOVER_NODES_MIN;
-    if (fault === undefined || !isForScenarios(fault) || !isCluster) return undefined;
+    if (fault === undefined || !isForScenarios(fault) || fault.purpose === 'leadership' || !isCluster) return undefined;
     return await this.#underLoad(kind, (nemesis) => {
       const trial = new PurposeTrial(nemesis, plan);
       return fault.purpose === 'snapshot' ? trial.snapshot(kind, fault) : trial.membership(kind);

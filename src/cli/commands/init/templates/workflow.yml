@@ -33,7 +33,7 @@ jobs:
       - name: Run each scenario on a fresh cluster
         if: ${{ !cancelled() && env.NIGHTLY == 'true' }}
         run: npx faultline run @@suite@@ --scenario all --jobs auto --reporter text,github,junit=results/junit-scenarios.xml
-      # Without `--explore random`, the search also tries other faults, which the limits of the gate may not fit.
+      # Without `--explore random`, a search on real processes tries other faults, which the limits of the gate may not fit.
       - name: Search with fresh seeds
         if: ${{ !cancelled() && env.NIGHTLY == 'true' }}
         run: npx faultline run @@suite@@ --budget 10m --explore random --reporter text,github,junit=results/junit-search.xml

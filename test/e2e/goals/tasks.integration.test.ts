@@ -1,0 +1,60 @@
+/** The scenarios for an operator's tasks in simulation, and their seeds in a search. */
+import { afterAll, describe, expect, it } from 'vitest';
+import { deepSeedOf } from '../../../src/campaign/index.ts';
+import { planSimulated } from '../../../src/cli/options/test-planning.ts';
+import { canUsePrivateMounts } from '../../../src/cluster/local/private-mounts.ts';
+import type { Plan } from '../../../src/core/index.ts';
+import { GoalSystems } from './test-systems.ts';
+
+const systems = new GoalSystems();
+afterAll(() => systems.remove());
+
+describe('in simulation', () => {
+  const simulated = ['--world', 'simulated', '--nodes', '3', '--seed', '1'];
+
+  it('overlapping-tasks passes the reference Raft, and its stored plan gives the same run', async () => {
+    const { verdict } = await systems.run('--scenario', 'overlapping-tasks', '--time-limit', '2s', ...simulated);
+    expect(verdict.outcome).toBe('pass');
+    expect(verdict.scenarios?.map(({ place, situation }) => [place, situation?.isSeen])).toEqual([
+      ['leadership-transfer', true],
+      ['log-compaction', true],
+    ]);
+    expect((await systems.run('results/latest/plan.json')).verdict.digest).toBe(verdict.digest);
+  });
+
+  it('file-points names its remedy', async () => {
+    const { verdict } = await systems.run('--scenario', 'file-points', ...simulated);
+    expect(verdict.outcome).toBe('inconclusive');
+    expect(verdict.scenarios).toMatchObject([{ state: 'unavailable', advice: expect.stringContaining('Use real processes') }]);
+  });
+});
+
+describe('a search of etcd on real processes', () => {
+  async function firstPlans(edition: 1 | 2, count: number): Promise<Plan[]> {
+    const { more = [] } = await planSimulated({ world: 'local', system: 'etcd', nodes: 3, budget: '10m', edition });
+    const plans: Plan[] = [];
+    for (const { expansion } of more) if (plans.push(expansion.plan) === count) break;
+    return plans;
+  }
+
+  it.skipIf(canUsePrivateMounts() !== true)('begins with both scenarios at their smallest batches, and then has all others', async () => {
+    const [overlaps, points, others] = await firstPlans(2, 3);
+    expect([overlaps?.aims?.only?.name, points?.aims?.only?.name]).toEqual(['overlapping-tasks', 'file-points']);
+    expect([overlaps, points].map((plan) => plan?.system.config['compactionBatchLimit'])).toEqual([1, 1]);
+    expect([overlaps, points, others].map((plan) => plan?.aims?.watchesFiles)).toEqual([undefined, true, undefined]);
+    expect(others?.aims?.databaseScenarios).toBe('all');
+  });
+
+  it('has neither them, nor transfers, nor new settings in edition 1', async () => {
+    for (const { aims, system, faults } of await firstPlans(1, 12)) {
+      expect(aims?.only).toBeUndefined();
+      expect(system.config).toMatchObject({ compactionBatchLimit: 0, backendBatchLimit: 0, strictReconfigCheck: false });
+      expect(JSON.stringify([aims, faults])).not.toContain('leadership-transfer');
+    }
+  });
+
+  it('has each seed once', () => {
+    const seeds = Array.from({ length: 24 }, (_, round) => deepSeedOf(100, round + 1, 'real-with-long'));
+    expect(seeds.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 24 }, (_, index) => 102 + index));
+  });
+});
