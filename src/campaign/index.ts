@@ -22,6 +22,7 @@ export {
   drawPlan,
   type ExploreStrategy,
   type Fixed,
+  longScenarioOf,
   possibleRandomFaults,
   type SeedShares,
   type SeedStrategies,

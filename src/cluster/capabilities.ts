@@ -65,8 +65,8 @@ export interface FileWatches {
   watch(nodes: readonly NodeId[], pattern: WatchedPattern, occurrence: number, held: (held: HeldOperation) => void): () => void;
   /** The operations that these nodes have made so far, with entries for each node. `withStarts` adds entries for their starts. */
   classes(nodes: readonly NodeId[], done: (classes: readonly OperationClass[]) => void, withStarts?: boolean): void;
-  /** Whether a watch holds an operation of this node now. */
-  isHolding(node: NodeId): boolean;
+  /** An operation of this node that a watch holds now. */
+  heldAt(node: NodeId): HeldOperation | undefined;
 }
 
 interface WatchedPattern extends FilePattern {

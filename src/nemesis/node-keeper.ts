@@ -207,7 +207,7 @@ export function createNodeKeeper(
 
   /** A start at which a file operation is held would not end by itself, so it is interrupted. The caller's hold keeps the node down. */
   function takeTurnToStop(targets: readonly NodeId[], stop: (finish: () => void) => void): void {
-    const isHeldInStart = (node: NodeId): boolean => cluster.state(node) === 'starting' && disks.files?.isHolding(node) === true;
+    const isHeldInStart = (node: NodeId): boolean => cluster.state(node) === 'starting' && disks.files?.heldAt(node) !== undefined;
     if (targets.length === 0 || !targets.every(isHeldInStart)) return turns.take(targets, stop);
     for (const node of targets) stateOf(node).isInterrupted = true;
     stop(() => {});

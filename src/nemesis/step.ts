@@ -11,6 +11,7 @@ import {
   type NemesisEventName,
   type NodeId,
   roundMs,
+  stateUnder,
   type Timer,
   triggerRole,
   type When,
@@ -23,7 +24,7 @@ import { type ResolveContext, type ResolvedStep, resolveStep } from './resolve-s
 import { isAddedTask } from './schedules/index.ts';
 import type { SeenOperations } from './seen-operations.ts';
 import { onAnyNode } from './targets.ts';
-import type { Cause, TriggerOutcome, Triggers } from './trigger.ts';
+import { type Cause, heldOperationCause, type TriggerOutcome, type Triggers } from './trigger.ts';
 
 /** What a step needs from its schedule. */
 export interface StepContext extends ResolveContext {
@@ -210,7 +211,16 @@ export class Step {
     const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, mayFail, isNodeIsolated });
     if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;
     else if ('impossible' in resolution) this.#miss(resolution.impossible);
-    else if (this.#context.seenOperations?.isAwaitedBy(this.#step) === true) this.#awaitOperation(resolution, this.#context.seenOperations);
+    else this.#beginAtOperation(resolution);
+  }
+
+  /** A crash names the file operation before which it comes: one that a slow disk holds, or one that it has waited for. */
+  #beginAtOperation(resolution: ResolvedStep): void {
+    const { disks, seenOperations } = this.#context;
+    const isCrash = stateUnder(this.kind) === 'down';
+    const [held] = isCrash ? resolution.affected.flatMap((node) => disks.files?.heldAt(node) ?? []) : [];
+    if (held !== undefined) this.#cause ??= heldOperationCause(held, () => {});
+    if (held === undefined && seenOperations?.isAwaitedBy(this.#step) === true) this.#awaitOperation(resolution, seenOperations);
     else this.#begin(resolution);
   }
 

@@ -4,4 +4,4 @@ export { possibleRandomFaults } from '../../nemesis/index.ts';
 export { drawDeepPlan } from './deep.ts';
 export { drawLocalPlan, drawPlan, type ExploreStrategy, type SeedStrategies, strategyOfSeed, variationOf } from './draw-plan.ts';
 export type { Fixed } from './kept.ts';
-export { deepSeedOf, type SeedShares, seedSharesOf } from './seed-shares.ts';
+export { deepSeedOf, longScenarioOf, type SeedShares, seedSharesOf } from './seed-shares.ts';

@@ -16,15 +16,15 @@ const SINGLE_SCENARIO_PERIOD = 2;
 
 /**
  * The seeds of `real-with-long` in the order of a search, by their remainder. Ten minutes have room for about three of them after the
- * default run. The third has all other scenarios.
+ * default run. Those without a scenario are one of each kind of `real`, and the first of them has all other scenarios.
  */
 const LONG_CYCLE: readonly { readonly remainder: number; readonly scenario?: string }[] = [
   { remainder: 1, scenario: 'overlapping-tasks' },
   { remainder: 2, scenario: 'file-points' },
   { remainder: 4 },
+  { remainder: 5 },
   { remainder: 3 },
-  { remainder: 5, scenario: 'file-points' },
-  { remainder: 0 },
+  { remainder: 0, scenario: 'file-points' },
 ];
 
 /** An application has no cluster to vary, and most of its scenarios need the links that a whole run has seen. */
@@ -34,7 +34,7 @@ export function seedSharesOf(entry: SuiteEntry, system: ResolvedSystem, world: W
   return isCluster && hasDefault(entry, 'single-scenario-seeds') ? 'single-scenarios' : 'whole-runs';
 }
 
-/** The scenario that fills the run of this seed. If the system cannot have it, the seed has what it would have with `real`. */
+/** The scenario that fills the run of this seed. If the system cannot have it, a search skips the seed, whose plan is then that of `real`. */
 export function longScenarioOf(seed: number, shares: SeedShares): string | undefined {
   if (shares !== 'real-with-long') return undefined;
   return LONG_CYCLE.find(({ remainder }) => remainder === seed % LONG_CYCLE.length)?.scenario;

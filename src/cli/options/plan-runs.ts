@@ -11,6 +11,7 @@ import {
   gatedEntries,
   hashCampaignDefinition,
   lineageOf,
+  longScenarioOf,
   type NewBaseline,
   outstandingRuns,
   type PlannedRun,
@@ -229,7 +230,9 @@ function* furtherRuns(
       const goesDeeper = hasScenarios(entry) && (flags.explore ?? flags.attach) === undefined && onlyScenarioOf(entry) === undefined;
       const shares = sharesOf(entry);
       const deep: Job = { entry, seed: deepSeedOf(seed, round, shares), explore: 'deep', isVaried: shares === 'single-scenarios' };
-      yield runOf(goesDeeper ? deep : { entry, seed: seed + round });
+      const run = runOf(goesDeeper ? deep : { entry, seed: seed + round });
+      const lacksItsScenario = goesDeeper && longScenarioOf(deep.seed, shares) !== run.expansion.plan.aims?.only?.name;
+      if (!lacksItsScenario || shares !== 'real-with-long') yield run;
     }
   }
 }

@@ -38,14 +38,14 @@ export function withFuseDisks(folders: NodeDisks, options: FuseDisksOptions): No
   const listeners: WatchListeners = new Map();
   const notify = (event: DiskEvent): void => void ('id' in event && listeners.get(event.id)?.(event));
   const server = new DiskServer({ seed, holdMaxMs: HOLD_MAX_MS }, nodes.length, notify);
-  const holds = new Map<string, HeldOperation>();
+  const files = watchesOf(server, listeners);
   const losingPower = new Set<NodeId>();
   let lastChange = Promise.resolve();
 
   return {
     ...folders,
-    files: watchesOf(server, listeners, holds),
-    heldFile: (node) => [...holds.values()].find((hold) => hold.node === node && !hold.hasPassed)?.operation.file,
+    files,
+    heldFile: (node) => files.heldAt(node)?.operation.file,
     changed(node, change) {
       // A kill makes a held disk refuse all operations, also those of its guests. After a stop, the held operation goes on instead.
       const staysInUse = change === 'killed' && guestsOf(node).some((guest) => !losingPower.has(guest));
@@ -134,7 +134,8 @@ function findLack(server: DiskServer, nodes: readonly NodeId[]): FaultlineError 
   return undefined;
 }
 
-function watchesOf(server: DiskServer, listeners: WatchListeners, holds: Map<string, HeldOperation>): FileWatches {
+function watchesOf(server: DiskServer, listeners: WatchListeners): FileWatches {
+  const holds = new Map<string, HeldOperation>();
   let watchCount = 0;
   return {
     watch(nodes, pattern, occurrence, held) {
@@ -159,7 +160,7 @@ function watchesOf(server: DiskServer, listeners: WatchListeners, holds: Map<str
       const all = Promise.all(nodes.filter((node) => server.has(node)).map((node) => server.classes(node, { withStarts })));
       all.then((classes) => setImmediate(done, classes.flat()), ignoreFailure);
     },
-    isHolding: (node) => [...holds.values()].some((hold) => hold.node === node && !hold.hasPassed),
+    heldAt: (node) => [...holds.values()].find((hold) => hold.node === node && !hold.hasPassed),
   };
 }
 

@@ -456,7 +456,7 @@ function fileWatches({ disks: { files }, drive }: OpenCluster): Pick<Disks, 'fil
           return remove;
         },
         classes: (asked, done, withStarts) => files.classes(asked, drive.bound(done), withStarts),
-        isHolding: files.isHolding,
+        heldAt: files.heldAt,
       },
     }),
   };

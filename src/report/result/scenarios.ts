@@ -10,7 +10,7 @@ import {
   withoutOverlaps,
 } from '../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../findings/index.ts';
-import { describeUnseen, groupBy, plural, type RunState } from '../words/index.ts';
+import { describePoints, describeUnseen, groupBy, type RunState } from '../words/index.ts';
 
 const DURATION_MIN_MS: Ms = 50;
 
@@ -111,13 +111,6 @@ function judgeScenario(
   const [first] = situations;
   const isSeen = first === undefined || situations.some((each) => each.isSeen);
   return { outcome: 'passed', ...defined({ remark: isSeen ? describePoints(results) : describeUnseen(first) }) };
-}
-
-/** `12 of 31 points reached`. Undefined if these scenarios have none. */
-function describePoints(results: readonly ScenarioResult[]): string | undefined {
-  const all = results.flatMap(({ points }) => points ?? []);
-  const sumOf = (field: 'seen' | 'reached'): number => all.reduce((sum, points) => sum + points[field], 0);
-  return all.length === 0 ? undefined : `${sumOf('reached')} of ${plural(sumOf('seen'), 'point')} reached`;
 }
 
 /** One attempt may serve several places. */

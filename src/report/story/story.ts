@@ -1,4 +1,12 @@
-import { type AnomalyKind, type Finding, type FindingState, type Json, nameKey, type TransactionView } from '../../core/index.ts';
+import {
+  type AnomalyKind,
+  type Finding,
+  type FindingState,
+  type Json,
+  momentOfInjection,
+  nameKey,
+  type TransactionView,
+} from '../../core/index.ts';
 import { anomalyKindOf, describeState, findingOperations, transactionsOf, wrongAnswerOf } from '../../findings/index.ts';
 import type { FaultInterval, ReportData, TraceLine } from '../data/index.ts';
 import {
@@ -198,9 +206,10 @@ function faultSentences(run: Run, rows: FindingRows): string[] {
   if (known.length === 0 && run.data.omitted.faultEvents > 0) return [];
   if (known.length === 0) return faultsDuring(run, ...affectedSpan(run, rows)).length === 0 ? [NO_FAULT] : [];
   return known.map((fault) => {
-    const { span, forGood, id } = fault;
+    const { span, forGood, id, effect } = fault;
+    const origin = [id, momentOfInjection(effect) ?? []].flat().join(', ');
     const when = span === undefined ? '' : `, from ${formatSeconds(span.fromMs)} ${forGood ? 'on' : `to ${formatSeconds(span.toMs)}`}`;
-    return `${capitalize(faultClause(run, fault, run.endMs(rows.stuck))).replace(/,$/, '')}${when} (${readable(id)}).${removedBy(fault)}`;
+    return `${capitalize(faultClause(run, fault, run.endMs(rows.stuck))).replace(/,$/, '')}${when} (${readable(origin)}).${removedBy(fault)}`;
   });
 }
 

@@ -21,6 +21,7 @@ import {
   describeFaultStates,
   describeFigures,
   describeLoadFigures,
+  describePoints,
   describeRules,
   describeStarvation,
   describeUnchecked,
@@ -70,7 +71,9 @@ export function formatRunLine(verdict: RunVerdict, options: TerminalOptions = {}
   if (verdict.expected === true) return `${paintOutcome('pass', colors, 'EXPECTED')}  ${name}: the expected bug was found`;
   const downtime = verdict.outcome === 'violation' ? undefined : downtimeOfRun(verdict);
   const suffix = downtime === undefined ? '' : colors.dim(`; downtime ${readable(describeDowntime(downtime))}`);
-  return `${outcomeWord(verdict, colors)}  ${name}: ${readable(explainOutcome(verdict).headline)}${suffix}`;
+  const points = verdict.outcome === 'pass' ? describePoints(verdict.scenarios ?? []) : undefined;
+  const headline = [explainOutcome(verdict).headline, points ?? []].flat().join('; ');
+  return `${outcomeWord(verdict, colors)}  ${name}: ${readable(headline)}${suffix}`;
 }
 
 function outcomeWord(verdict: RunVerdict, colors: Colors): string {

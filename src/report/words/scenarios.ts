@@ -1,5 +1,5 @@
 /** What every output says about scenarios as test cases. */
-import { describePlace, isSkipped, type RunSummary, type ScenarioResult, type ScenarioState } from '../../core/index.ts';
+import { describePlace, isSkipped, plural, type RunSummary, type ScenarioResult, type ScenarioState } from '../../core/index.ts';
 
 const stateNames: Readonly<Record<ScenarioState, string>> = {
   tested: 'tested',
@@ -31,14 +31,23 @@ export function describeUnseen({ lack = '' }: NonNullable<ScenarioResult['situat
   return `its situation was not seen: ${lack}`;
 }
 
-/** What follows the name of a single scenario in a list. Empty for a pass that has seen its situation, and has no known findings. */
+/** What follows the name of a single scenario in a list. Empty for a pass that has seen its situation, and has no known findings and no points. */
 export function describeScenarioRun(run: RunSummary): string {
   if (isSkipped(run)) return whySkipped(run);
   if (run.expected === true) return 'the expected bug was found';
   if (run.outcome !== 'pass' || run.findings !== undefined) return run.headline ?? run.outcome;
   const situations = (run.scenarios ?? []).flatMap(({ situation }) => situation ?? []);
   const [first] = situations;
-  return first === undefined || situations.some(({ isSeen }) => isSeen) ? '' : describeUnseen(first);
+  return first === undefined || situations.some(({ isSeen }) => isSeen)
+    ? (describePoints(run.scenarios ?? []) ?? '')
+    : describeUnseen(first);
+}
+
+/** `12 of 31 points reached`. Undefined if these scenarios have none. */
+export function describePoints(results: readonly ScenarioResult[]): string | undefined {
+  const all = results.flatMap(({ points }) => points ?? []);
+  const sumOf = (field: 'seen' | 'reached'): number => all.reduce((sum, points) => sum + points[field], 0);
+  return all.length === 0 ? undefined : `${sumOf('reached')} of ${plural(sumOf('seen'), 'point')} reached`;
 }
 
 /** A sentence for each scenario in or after which the system did not serve. */

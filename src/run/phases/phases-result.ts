@@ -1,4 +1,5 @@
 /** What the phases of a run hand over to its checks, and what they remark on its faults. */
+import { registrationOf } from '../../agenda/index.ts';
 import {
   type CheckerResult,
   FaultlineError,
@@ -70,8 +71,10 @@ const INJECTIONS_NAMED_MAX = 5;
 
 /** Names the file operations and lines of logs at which faults were injected. */
 function injectionRemarks(faults: readonly FaultReport[]): string[] {
-  const all = faults.flatMap(({ id, kind, state, effect }) => {
-    const moment = state === 'in-force' ? momentOfInjection(effect) : undefined;
+  const all = faults.flatMap(({ id, kind, state, effect, scenario = '' }) => {
+    // A scenario that aims every crash at a file operation counts them in its result.
+    const isNamed = state === 'in-force' && registrationOf(scenario)?.watchesFiles !== true;
+    const moment = isNamed ? momentOfInjection(effect) : undefined;
     return moment === undefined ? [] : [`${id} (${kind}) came ${moment}`];
   });
   return all.length <= INJECTIONS_NAMED_MAX

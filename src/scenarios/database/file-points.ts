@@ -36,7 +36,7 @@ interface Trial {
 export const filePoints: FullScenario<PointTask> = {
   name: 'file-points',
   description:
-    'An election, a start, a snapshot, its installation, a compaction or a change of members runs once, and the classes of file operation that it causes on a node are noted. It then runs again for each class. At that point the node is killed or loses power, or only that operation is held during a failover or a second task. Shows files that disagree after a crash, and races with a thread that waits for its disk.',
+    'A node is killed, loses power or is held at each class of file operation that a task causes: an election, a start, a snapshot, its installation, a compaction or a change of members. During a hold, a failover or a second task runs. Shows files that disagree after a crash, and races with a thread that waits for its disk.',
   situation: 'a fault meets a file operation of the task',
   uses: ['kill'],
   usesAnyFault: true,

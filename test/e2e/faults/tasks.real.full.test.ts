@@ -2,7 +2,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { reportMissing } from '../../../nodes/test-programs.ts';
 import { canUsePrivateMounts } from '../../../src/cluster/local/private-mounts.ts';
-import type { RunVerdict } from '../../../src/core/index.ts';
+import { momentOfInjection, type RunVerdict } from '../../../src/core/index.ts';
+import { playedScenarios } from '../../../src/report/index.ts';
 import { isOrdinaryUser, Project } from '../support/test-containers.ts';
 import { writeTaskStore } from '../support/test-task-store.ts';
 
@@ -30,11 +31,12 @@ describe.skipIf(possible !== true)('file-points', () => {
   it('reaches every point of a correct store, and ends when none is left', async () => {
     const verdict = await run('none', [...points, '--time-limit', '5m']);
     expect(verdict.outcome).toBe('pass');
-    const ofCompaction = verdict.scenarios?.find(({ place }) => place === 'compaction')?.points;
-    expect(ofCompaction?.seen).toBeGreaterThanOrEqual(5);
-    expect(ofCompaction?.reached).toBe(ofCompaction?.seen);
-    expect(heldOf(verdict)).toContain('rename log.tmp to log on n1');
+    // Whether a write of the load falls into the compaction is chance, so only the task's own operations are certain.
+    const own = ['create log.tmp', 'write log.tmp', 'fsync log.tmp', 'rename log.tmp to log', 'fsync .'];
+    expect(heldOf(verdict).map((held) => held.replace(/,.*| on n1/, ''))).toEqual(expect.arrayContaining(own));
+    expect(verdict.scenarios?.find(({ place }) => place === 'compaction')?.points?.reached).toBeGreaterThanOrEqual(own.length);
     expect(verdict.faults.map(({ kind }) => kind)).toContain('power-cut');
+    expect(playedScenarios(verdict)[0]?.remark).toMatch(/^\d+ of \d+ points reached$/);
     expect(verdict.faults.at(-1)?.endedAtMs).toBeLessThan(240_000);
   });
 
@@ -44,8 +46,11 @@ describe.skipIf(possible !== true)('file-points', () => {
   ] as const)('finds %s, and so does its stored plan', async (bug, place) => {
     const verdict = await run(bug, points);
     expect(verdict.outcome).toBe('violation');
+    expect(verdict.faults.some(({ kind, effect }) => kind === 'kill' && momentOfInjection(effect)?.startsWith('before'))).toBe(true);
     expect(verdict.scenarios?.find((result) => result.place === place)?.points?.reached).toBeGreaterThan(0);
-    expect((await project.run('results/latest/plan.json', '--stop-on-violation'))[0]?.outcome).toBe('violation');
+    const { all, exitCode } = await project.faultline('run', 'results/latest/plan.json', '--stop-on-violation');
+    expect(exitCode).toBe(1);
+    expect(all).toMatch(/(was killed|lost power).*\(f\d+, before /);
   });
 
   it('says why a store that is not durable cannot have it', async () => {
@@ -85,6 +90,13 @@ describe('overlapping-tasks', () => {
     const { all, exitCode } = await project.faultline('shrink', 'results/latest');
     expect(exitCode, all).toBe(0);
     expect(all).toContain('overlapping-tasks');
+  });
+
+  it('goes on after a known crash', async () => {
+    const known = [{ checker: 'crashes', rule: 'node-died', reason: 'two backups' }];
+    const verdict = await run('crashes-in-overlap', overlaps, { known });
+    expect(verdict.outcome).toBe('pass');
+    expect(rulesOf(verdict).length).toBeGreaterThan(1);
   });
 
   it('finds a request that is never answered', async () => {

@@ -29,12 +29,10 @@ describe('in simulation', () => {
   });
 });
 
-describe('a search of etcd on real processes', () => {
-  async function firstPlans(edition: 1 | 2, count: number): Promise<Plan[]> {
-    const { more = [] } = await planSimulated({ world: 'local', system: 'etcd', nodes: 3, budget: '10m', edition });
-    const plans: Plan[] = [];
-    for (const { expansion } of more) if (plans.push(expansion.plan) === count) break;
-    return plans;
+describe('a search on real processes', () => {
+  async function firstPlans(edition: 1 | 2, count: number, system = 'etcd'): Promise<(Plan | undefined)[]> {
+    const { more } = await planSimulated({ world: 'local', system, nodes: 3, budget: '10m', edition });
+    return Array.from({ length: count }, () => more?.next().value?.expansion.plan);
   }
 
   it.skipIf(canUsePrivateMounts() !== true)('begins with both scenarios at their smallest batches, and then has all others', async () => {
@@ -46,11 +44,16 @@ describe('a search of etcd on real processes', () => {
   });
 
   it('has neither them, nor transfers, nor new settings in edition 1', async () => {
-    for (const { aims, system, faults } of await firstPlans(1, 12)) {
-      expect(aims?.only).toBeUndefined();
-      expect(system.config).toMatchObject({ compactionBatchLimit: 0, backendBatchLimit: 0, strictReconfigCheck: false });
-      expect(JSON.stringify([aims, faults])).not.toContain('leadership-transfer');
+    for (const plan of await firstPlans(1, 12)) {
+      expect(plan?.aims?.only).toBeUndefined();
+      expect(plan?.system.config).toMatchObject({ compactionBatchLimit: 0, backendBatchLimit: 0, strictReconfigCheck: false });
+      expect(JSON.stringify([plan?.aims, plan?.faults])).not.toContain('leadership-transfer');
     }
+  });
+
+  it('spends no seed on them if the system can have neither', async () => {
+    const plans = await firstPlans(2, 4, 'pysyncobj');
+    expect(plans.map((plan) => plan?.aims?.databaseScenarios)).toEqual(['all', 'default', undefined, 'all']);
   });
 
   it('has each seed once', () => {

@@ -24,6 +24,7 @@ const atStart = `
   fs.fsyncSync(log);
   syncFolder();
   let isBackingUp = false;
+  let overlapCount = 0;
   let writeCount = 0;
 
   function compact() {
@@ -37,7 +38,8 @@ const atStart = `
 
   async function backUp(response) {
     const answer = (status, body) => response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
-    if (isBackingUp && bug === 'crashes-in-overlap') throw new Error('two backups');
+    if (isBackingUp) overlapCount += 1;
+    if (overlapCount === 100 && bug === 'crashes-in-overlap') throw new Error('two backups');
     if (isBackingUp && bug === 'drops-in-overlap') return;
     if (isBackingUp) return setTimeout(answer, bug === 'answers-late' ? 25_000 : 0, 409, {});
     isBackingUp = true;
