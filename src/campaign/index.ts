@@ -29,6 +29,7 @@ export {
   seedSharesOf,
   strategyOfSeed,
   variationOf,
+  withFollowUps,
 } from './explore/index.ts';
 export {
   baselineFileOf,

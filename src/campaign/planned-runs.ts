@@ -1,5 +1,5 @@
 /** What a campaign runs. A run is known by its index in the campaign's order, from 0. */
-import type { Plan, RunFigures, RunName } from '../core/index.ts';
+import type { Plan, RunFigures, RunName, RunSummary } from '../core/index.ts';
 import type { Expansion, LocalRunOptions } from '../run/index.ts';
 import type { ExploreStrategy } from './explore/index.ts';
 
@@ -14,6 +14,8 @@ export interface PlannedRun {
   readonly strategy?: ExploreStrategy | undefined;
   /** For the gate, if the run varies an entry that another run of the campaign has unchanged. */
   readonly varied?: RunFigures['varied'];
+  /** The run that takes up what this one has left, if a violation has ended it early. Undefined if there is none. */
+  followUp?(ended: RunSummary): PlannedRun | undefined;
 }
 
 /** The runs may be millions, so their plans need not exist before they begin. */
@@ -26,6 +28,8 @@ export interface PlannedRuns {
   at(index: number): PlannedRun;
   /** Plans further runs, if there are any. Absent if `count` is final. */
   readonly extend?: (() => void) | undefined;
+  /** Plans a run at this index, before the runs that have not begun. */
+  insert?(index: number, run: PlannedRun): void;
 }
 
 /** A run among those of its campaign, for people. */
@@ -49,6 +53,7 @@ export function listRuns(first: readonly PlannedRun[], more?: Iterator<PlannedRu
     },
     at,
     extend: more === undefined ? undefined : extend,
+    insert: (index, run) => void runs.splice(index, 0, run),
   };
 
   function at(index: number): PlannedRun {

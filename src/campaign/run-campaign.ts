@@ -219,6 +219,8 @@ class Campaign {
     const { run, outcome } = this.#counted.add(index, { ...result, run: summary });
     this.#uncounted.delete(index);
     this.#brokenInARow = outcome === 'broken' ? this.#brokenInARow + 1 : 0;
+    const followUp = outcome === 'violation' && runs.insert !== undefined && this.#hasTime ? runs.at(index).followUp?.(run) : undefined;
+    if (followUp !== undefined) runs.insert?.(this.#begunCount, followUp);
     this.#keep();
     if (isFailing) observer.failingCounted?.(run, result);
     if (result.verdict !== undefined) observer.ended?.(runPosition(runs, index), result.verdict);

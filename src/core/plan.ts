@@ -95,6 +95,8 @@ export interface AimsPlan extends EarlierAims {
   readonly allowsFullSpeed?: true;
   /** A scenario aims at file operations, so the nodes get FUSE disks. */
   readonly watchesFiles?: true;
+  /** By place: the faults at file operations that earlier runs of the search have tried. This run leaves them out. */
+  readonly triedPoints?: Readonly<Record<string, readonly string[]>>;
   /** The faults of the system that have a `purpose`. They restart and empty nodes only through the harness, which checkers rely on. */
   readonly faultsWithPurpose?: readonly string[];
   /** The run repeats this scenario, and has no other faults. */

@@ -27,8 +27,8 @@ export interface ScenarioResult {
   readonly spans: readonly Span[];
   /** What had to happen in a scenario whose steps have run. `lack`: what was missing, if no attempt has shown it. From edition 2 on. */
   readonly situation?: { readonly what: string; readonly isSeen: boolean; readonly lack?: string };
-  /** For a scenario that aims at file operations: how many classes of them it has seen, and how many of these a fault has met. */
-  readonly points?: { readonly seen: number; readonly reached: number };
+  /** For a scenario that aims at file operations: how many classes of them it has seen, how many of these a fault has met, and the faults that it has tried. */
+  readonly points?: { readonly seen: number; readonly reached: number; readonly tried: readonly string[] };
   /** The system did not serve again after this scenario. */
   readonly didNotRecover?: true;
   /** Only with `didNotRecover`: a majority did not serve while the scenario waited for it. It may have served after the heal. */

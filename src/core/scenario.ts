@@ -143,7 +143,7 @@ export interface ScenarioPoints {
 
 /** @experimental A class of file operation that was seen in a task, with its count there. */
 export interface FilePoint extends OperationClass {
-  /** The faults that have waited for it. */
+  /** The faults that have waited for it, like `kill at rename snap/*.db`. */
   readonly tried: string[];
   /** Whether one of them has met it. */
   isReached: boolean;

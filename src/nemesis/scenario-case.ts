@@ -333,7 +333,8 @@ export class ScenarioCase {
     const places = new Set(attempts.flatMap((attempt) => attempt.places));
     const points = [...places].flatMap((place) => this.points.get(place) ?? []);
     if (points.length === 0) return {};
-    return { points: { seen: points.length, reached: points.filter(({ isReached }) => isReached).length } };
+    const reached = points.filter(({ isReached }) => isReached).length;
+    return { points: { seen: points.length, reached, tried: points.flatMap(({ tried }) => tried) } };
   }
 
   #situationIn(attempts: readonly Attempt[]): Pick<ScenarioResult, 'situation'> {

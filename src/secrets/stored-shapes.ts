@@ -414,7 +414,7 @@ const scenario: FieldsOf<ScenarioResult> = {
   advice: 'data',
   spans: { fromMs: 'own', toMs: 'own' },
   situation: { what: 'data', isSeen: 'own', lack: 'data' },
-  points: { seen: 'own', reached: 'own' },
+  points: { seen: 'own', reached: 'own', tried: 'data' },
   didNotRecover: 'own',
   hasFailedWait: 'own',
 };

@@ -322,6 +322,7 @@ const plan = z.strictObject({
       databaseScenarios: z.exactOptional(z.enum(['default', 'all'])),
       allowsFullSpeed: z.exactOptional(z.literal(true)),
       watchesFiles: z.exactOptional(z.literal(true)),
+      triedPoints: z.exactOptional(z.record(z.string(), z.array(z.string()))),
       faultsWithPurpose: z.exactOptional(z.array(name)),
       isChecked: z.exactOptional(z.literal(true)),
       only: z.exactOptional(z.strictObject({ name, isRequired: z.boolean() })),

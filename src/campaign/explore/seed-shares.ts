@@ -27,6 +27,8 @@ const LONG_CYCLE: readonly { readonly remainder: number; readonly scenario?: str
   { remainder: 0, scenario: 'file-points' },
 ];
 
+const FOLLOW_UP_CYCLES = 100_000;
+
 /** An application has no cluster to vary, and most of its scenarios need the links that a whole run has seen. */
 export function seedSharesOf(entry: SuiteEntry, system: ResolvedSystem, world: WorldName): SeedShares {
   const isCluster = fixedNodesOf(system) === undefined;
@@ -38,6 +40,11 @@ export function seedSharesOf(entry: SuiteEntry, system: ResolvedSystem, world: W
 export function longScenarioOf(seed: number, shares: SeedShares): string | undefined {
   if (shares !== 'real-with-long') return undefined;
   return LONG_CYCLE.find(({ remainder }) => remainder === seed % LONG_CYCLE.length)?.scenario;
+}
+
+/** With `real-with-long`: a seed that has the same scenario, and that the search will not reach by itself. */
+export function laterSeedOfSameKind(seed: number): number {
+  return seed + LONG_CYCLE.length * FOLLOW_UP_CYCLES;
 }
 
 export function isSeedOfScenarios(seed: number, shares: SeedShares): boolean {

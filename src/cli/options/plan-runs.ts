@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import {
   baselineFileOf,
   deepSeedOf,
@@ -20,6 +20,7 @@ import {
   seedSharesOf,
   selectionOf,
   variationOf,
+  withFollowUps,
 } from '../../campaign/index.ts';
 import { findProgram } from '../../cluster/local/index.ts';
 import {
@@ -224,6 +225,8 @@ function* furtherRuns(
   runOf: (job: Job) => PlannedRun,
 ): Generator<PlannedRun, void> {
   const searched = first.filter(({ entry }) => isSearched(entry));
+  const storedCommandOf = (dir: string): string =>
+    `npx faultline run ${sameArguments([join(dir, 'plan.json')], { bug: [] }, variables(flags))}${stopOption(flags)}`;
   const rounds = searched.length === 0 ? 0 : (RUNS_MAX - first.length) / searched.length;
   for (let round = 1; round <= rounds; round += 1) {
     for (const { entry, seed } of searched) {
@@ -232,7 +235,8 @@ function* furtherRuns(
       const deep: Job = { entry, seed: deepSeedOf(seed, round, shares), explore: 'deep', isVaried: shares === 'single-scenarios' };
       const run = runOf(goesDeeper ? deep : { entry, seed: seed + round });
       const lacksItsScenario = goesDeeper && longScenarioOf(deep.seed, shares) !== run.expansion.plan.aims?.only?.name;
-      if (!lacksItsScenario || shares !== 'real-with-long') yield run;
+      if (shares !== 'real-with-long') yield run;
+      else if (!lacksItsScenario) yield withFollowUps(run, (later) => runOf({ ...deep, seed: later }), storedCommandOf);
     }
   }
 }

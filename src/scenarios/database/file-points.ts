@@ -53,9 +53,9 @@ export const filePoints: FullScenario<PointTask> = {
     const trial = isFirst ? undefined : nextTrial(task, points, view);
     if (!isFirst && trial === undefined) return 'no point was left to try';
     if (isFirst) points.byPlace.set(task.name, []);
-    trial?.point.tried.push(trial.fault);
+    trial?.point.tried.push(nameOfTrial(trial));
 
-    const run = yield* task.prepare(context);
+    const run = yield* task.prepare(context, trial !== undefined && trial.fault !== 'hold');
     const before = yield* points.operationsOf(run.node);
     const hold = trial === undefined ? undefined : yield* holdAt(trial, run, context);
     const isHeld = (): boolean => hold !== undefined && faultsWithIds([hold.id], view)[0]?.report.state === 'in-force';
@@ -108,6 +108,7 @@ function nextTrial(task: PointTask, { byPlace }: ScenarioPoints, view: FullScena
  */
 function openTrials({ name, mayHold, isUnderLoad }: PointTask, byPlace: ScenarioPoints['byPlace'], view: FullScenarioView): Trial[] {
   const points = byPlace.get(name) ?? [];
+  const tried = [...(view.plan.aims?.triedPoints?.[name] ?? []), ...points.flatMap((point) => point.tried)];
   const ofOtherTasks = [...byPlace].flatMap(([other, ofOther]) => (other === name ? [] : ofOther));
   return points.flatMap((point) => {
     const isSync = point.call === 'fsync' || point.call === 'fdatasync';
@@ -116,8 +117,13 @@ function openTrials({ name, mayHold, isUnderLoad }: PointTask, byPlace: Scenario
     const isFirstOnFile = points.find(({ file }) => file === point.file) === point;
     const mayBeOfLoad = isUnderLoad === true && ofOtherTasks.some(({ file }) => file === point.file);
     const leastRank = isFirstOnFile && !mayBeOfLoad ? 0 : 1;
-    return possible.map((fault, index) => ({ point, fault, rank: leastRank + index })).filter(({ fault }) => !point.tried.includes(fault));
+    const isOpen = ({ fault }: Trial): boolean => !tried.includes(nameOfTrial({ point, fault }));
+    return possible.map((fault, index) => ({ point, fault, rank: leastRank + index })).filter(isOpen);
   });
+}
+
+function nameOfTrial({ point, fault }: Pick<Trial, 'point' | 'fault'>): string {
+  return `${fault} at ${point.call} ${point.file}`;
 }
 
 /** The first fault at a point waits for its first operation, and later ones for a drawn one. */

@@ -23,7 +23,7 @@ const DOWN_BEFORE_START_MS = 300;
 /** The duration of a fault of the system, like the time for which a member stays removed. */
 const TASK_MS = 200;
 /** A burst of the load gives a compaction something to do. */
-const BACKLOG_MS = 2000;
+const BACKLOG_MS = 6000;
 const BACKLOG_OPERATIONS_MAX = 3000;
 const TASK_MAX_MS = 30_000;
 /** A second task may well wait for the held operation, so it gets only this long, or one failover. */
@@ -36,8 +36,8 @@ export interface PointTask {
   readonly mayHold: boolean;
   /** The node also takes part in the load, so the operations that other tasks have too may have nothing to do with this one. */
   readonly isUnderLoad?: true;
-  /** Brings the cluster to the moment just before the task. */
-  prepare(context: FullScenarioContext): ScenarioSteps<TaskRun>;
+  /** Brings the cluster to the moment just before the task. `mayCrash`: a crash waits at one of its points. */
+  prepare(context: FullScenarioContext, mayCrash: boolean): ScenarioSteps<TaskRun>;
 }
 
 export interface TaskRun {
@@ -63,7 +63,9 @@ export function tasksOf(view: FullScenarioView): PointTask[] {
     const faults = ofSystem.filter((fault) => fault.purpose !== 'membership' || (failsOver && fault === membership));
     return [
       ...(failsOver ? [task(ELECTION, (context) => prepareElection(service, context))] : []),
-      ...(failsOver && canInstall(view) ? [task(INSTALLATION, (context) => prepareInstallation(service, context))] : []),
+      ...(failsOver && canInstall(view)
+        ? [task(INSTALLATION, (context, mayCrash) => prepareInstallation(service, mayCrash, context))]
+        : []),
       ...faults.map((fault) => ({ ...task(fault.name, (context) => prepareFault(fault, service, context)), isUnderLoad: true as const })),
       startOf(service),
     ];
@@ -135,12 +137,12 @@ function* prepareElection(service: ServiceView, context: FullScenarioContext): S
   };
 }
 
-/** A compaction may go on in the background long after its answer. So the node begins one first, which the snapshot may then meet. */
-function* prepareInstallation(service: ServiceView, context: FullScenarioContext): ScenarioSteps<TaskRun> {
+/** A compaction may go on in the background long after its answer. So unless it will crash, the node first begins one for the snapshot to meet. */
+function* prepareInstallation(service: ServiceView, mayCrash: boolean, context: FullScenarioContext): ScenarioSteps<TaskRun> {
   const { activity, replicas } = context.view;
   const cluster = yield* context.cluster(service);
   const node = cluster.oneOf(cluster.without([cluster.leader()]));
-  yield* beginCompactions(node, context);
+  if (!mayCrash) yield* beginCompactions(node, context);
   const { cut, snapshotCount } = yield* leaveBehind(node, cluster, context, new Situation(context, cluster));
   const sender = cluster.leader();
   return {

@@ -50,7 +50,20 @@ describe.skipIf(possible !== true)('file-points', () => {
     expect(verdict.scenarios?.find((result) => result.place === place)?.points?.reached).toBeGreaterThan(0);
     const { all, exitCode } = await project.faultline('run', 'results/latest/plan.json', '--stop-on-violation');
     expect(exitCode).toBe(1);
-    expect(all).toMatch(/(was killed|lost power).*\(f\d+, before /);
+    // The story of a start tells the kill that began it.
+    if (place === 'compaction') expect(all).toMatch(/(was killed|lost power).*\(f\d+, before /);
+  });
+
+  it('goes on in a search after a crash that has ended its run, without the faults that were tried', async () => {
+    const suite = writeTaskStore(project.folder, 'needs-whole-copy', { timeLimit: '10s' });
+    const verdicts = await project.run(suite, '--budget', '5m', '--bail', '2', '--nodes', '1');
+    const [first, second] = verdicts.filter(({ outcome }) => outcome === 'violation');
+    const triedIn = (verdict?: RunVerdict): string[] =>
+      verdict?.scenarios?.find(({ place }) => place === 'compaction')?.points?.tried.slice() ?? [];
+    expect(second?.seed).toBe((first?.seed ?? 0) + 600_000);
+    expect(triedIn(second).length).toBeGreaterThan(0);
+    expect(triedIn(second).filter((trial) => triedIn(first).includes(trial))).toEqual([]);
+    expect(second?.reproduce).toContain('plan.json');
   });
 
   it('says why a store that is not durable cannot have it', async () => {

@@ -5,6 +5,7 @@ type Bug =
   | 'none'
   | 'not-durable'
   | 'removes-log-first'
+  | 'needs-whole-copy'
   | 'rewrites-log-at-start'
   | 'crashes-in-overlap'
   | 'drops-in-overlap'
@@ -15,6 +16,7 @@ const atStart = `
   const entry = (key, value) => '<' + JSON.stringify(key) + '=' + JSON.stringify(value) + '>';
   const everything = () => [...store].map(([key, value]) => entry(key, value)).join('');
   const syncFolder = () => fs.fsyncSync(fs.openSync(dataFolder));
+  if (bug === 'needs-whole-copy' && fs.existsSync(path('log.tmp'))) throw new Error('a compaction was interrupted');
   let log = fs.openSync(path('log'), 'a+');
   for (const [, key, value] of fs.readFileSync(log, 'utf8').matchAll(/<([^<>\\0]+)=([^<>\\0]+)>/g)) store.set(JSON.parse(key), JSON.parse(value));
   if (bug === 'rewrites-log-at-start') {
@@ -72,7 +74,7 @@ export function writeTaskStore(folder: string, bug: Bug, suite: object = {}): st
     operations: ['read', 'write'],
     faults: {
       compaction: { description: 'rewrites the log', purpose: 'compaction', begin: { method: 'POST', path: '/compact' } },
-      backup: { description: 'copies the data', isInstant: true, mayOverlap: true, timeoutMs: 30_000, begin: { method: 'POST', path: '/backup' } },
+      ...(${bug !== 'needs-whole-copy'} && { backup: { description: 'copies the data', isInstant: true, mayOverlap: true, timeoutMs: 30_000, begin: { method: 'POST', path: '/backup' } } }),
     },`;
   const workload = { name: 'register', keys: 5, mix: { read: 70, write: 30 } };
   const usual = {
