@@ -61,6 +61,8 @@ export interface FullScenarioView extends ScenarioView {
   readonly allowsFullSpeed: boolean;
   /** Whether single messages between nodes can be lost or held. On a stream, one that is held stalls its whole connection. */
   readonly losesMessages?: boolean;
+  /** Whether the cluster is somebody's own, and outlasts the run. */
+  readonly isAttached?: boolean;
   /** What keeps a run from having FUSE disks, on which `slow-disk` can hold one file operation. Undefined if nothing does. */
   whyNoFileWatches?(): string | undefined;
   /** Those that suit this number of nodes. `allows` says which of them the run may inject. */

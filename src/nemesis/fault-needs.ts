@@ -213,6 +213,11 @@ function unmetByKind(
   { system, can, durable, disksNeed, binaries, leader, faults, isSimulated, onlyCuts }: FaultSupport,
 ): UnmetNeed | undefined {
   const { kind } = step;
+  if (step.kind === 'slow-disk' && (step.file ?? step.occurrence) !== undefined) {
+    const field = step.file === undefined ? 'occurrence' : 'file';
+    const why = 'without `call` a slow disk delays every sync';
+    return { path: [field], expected: '`call` beside it', got: `only \`${field}\``, why };
+  }
   if (step.kind === 'restart' && step.binary !== undefined && binaries !== true)
     return { path: ['binary'], expected: 'a restart on the same program', got: `"${step.binary}"`, why: binaries };
   const described = faultKindOf(kind, faults);

@@ -75,6 +75,7 @@ export function createScenarioView(run: RunView, agenda: Agenda): ViewWithAgenda
     pursuesGoals: pursuesGoals(plan),
     allowsFullSpeed: aims?.allowsFullSpeed === true,
     losesMessages: run.losesMessages === true,
+    isAttached: system.attachment !== undefined,
     whyNoFileWatches: () => (run.whyNoFileWatches === undefined ? 'The nodes have no FUSE disks' : run.whyNoFileWatches()),
     systemFaults: systemFaults(run),
     replicas: run.replicas,

@@ -10,12 +10,13 @@ import type {
 } from '../../system/index.ts';
 import type { FaultShape } from '../registration.ts';
 import { faultsWithIds, Situation, unless } from '../situation.ts';
-import { type FaultPlace, placesOfFaults, unlessAllowed } from './purposes.ts';
+import { type FaultPlace, placesOfFaults, startTimed, unlessAllowed } from './purposes.ts';
 
 /** An attempt ends after so many pairs, or after its share of the time limit. */
 const PAIRS_MAX = 1000;
 const ATTEMPTS_PER_TASK = 3;
 const ATTEMPT_MIN_MS = 1000;
+const PARTNER_WAIT_MS = 5000;
 const AWAITED_FAILOVERS = 2;
 
 export const overlappingTasks: FullScenario<FaultPlace> = {
@@ -27,12 +28,13 @@ export const overlappingTasks: FullScenario<FaultPlace> = {
   usesAnyFault: true,
   places(view) {
     const tasks = view.systemFaults.filter(({ mayOverlap, isRepeatable }) => mayOverlap === true && isRepeatable === true);
-    return tasks.length > 0 || view.isAlone ? placesOfFaults(view.services, tasks) : [];
+    return view.isAlone || (tasks.length > 0 && view.isAttached !== true) ? placesOfFaults(view.services, tasks) : [];
   },
-  unavailable: ({ fault }, view) =>
-    fault === undefined
-      ? "If an operator's request may run beside others, declare it as a fault with `mayOverlap: true`"
-      : unlessAllowed(fault, view),
+  unavailable({ fault }, view) {
+    if (fault === undefined) return "If an operator's request may run beside others, declare it as a fault with `mayOverlap: true`";
+    const isUnasked = view.isAttached === true && view.plan.aims?.only?.isRequired !== true;
+    return isUnasked ? 'It sends thousands of requests, so name it with --scenario for an attached cluster' : unlessAllowed(fault, view);
+  },
   *run({ name: kind, service }, context) {
     const { view, injectInPairs } = context;
     if (injectInPairs === undefined) return undefined;
@@ -68,8 +70,9 @@ function* disturb(partner: SystemFaultView | undefined, cluster: ScenarioCluster
   if (partner?.isRepeatable === true && injectInPairs !== undefined) yield* injectInPairs(partner.name);
   else if (partner !== undefined) {
     const target = partner.takesNode === true ? [draw(view.spareNodes, 'spare')] : partner.target;
-    yield* context.start({ kind: partner.name, target }, { forMs: ATTEMPT_MIN_MS });
-    yield* context.awaitEnd();
+    const hasEnded = yield* startTimed({ kind: partner.name, target }, ATTEMPT_MIN_MS, context);
+    // The pairs may keep a correct cluster from finishing it, so they end first then.
+    if (!(yield* context.waitFor(hasEnded, PARTNER_WAIT_MS))) return;
   }
   if (cluster !== undefined && (partner === undefined || draw([true, false], 'failover'))) yield* failOver(cluster, context);
 }

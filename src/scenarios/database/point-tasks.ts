@@ -12,6 +12,7 @@ import type {
 import { replicaNodes } from '../faults.ts';
 import { faultsWithIds, Situation } from '../situation.ts';
 import { failOver } from './overlapping-tasks.ts';
+import { startTimed } from './purposes.ts';
 import { leaveBehind, resetLinks, unlessSnapshotsArrive } from './snapshots.ts';
 
 const ELECTION = 'an election';
@@ -231,20 +232,6 @@ export function* stop(kind: 'kill' | 'power-cut', node: NodeId, forMs: number, c
   const { id = '' } = view.steps().at(-1) ?? {};
   yield* context.waitFor(() => hasEnded() || faultsWithIds([id], view)[0]?.report.state === 'in-force');
   return hasEnded;
-}
-
-/** Returns a function that says whether the fault has ended. */
-function* startTimed(
-  fault: Parameters<FullScenarioContext['start']>[0],
-  forMs: number,
-  context: FullScenarioContext,
-): ScenarioSteps<() => boolean> {
-  let hasEnded = false;
-  const onEnd = (): void => {
-    hasEnded = true;
-  };
-  yield* context.start(fault, { forMs, onEnd });
-  return () => hasEnded;
 }
 
 function drawReplica(service: ServiceView, view: FullScenarioView): NodeId {

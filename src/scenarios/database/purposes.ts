@@ -74,3 +74,17 @@ export function nodesWithSnapshot(sinceMs: number, view: FullScenarioView): Node
   );
   return [...new Set(byNode.flatMap(([node, timesMs]) => (timesMs.some((atMs) => atMs >= fromMs) ? node : [])))];
 }
+
+/** Returns a function that says whether the fault has ended. */
+export function* startTimed(
+  fault: Parameters<FullScenarioContext['start']>[0],
+  forMs: number,
+  context: FullScenarioContext,
+): ScenarioSteps<() => boolean> {
+  let hasEnded = false;
+  const onEnd = (): void => {
+    hasEnded = true;
+  };
+  yield* context.start(fault, { forMs, onEnd });
+  return () => hasEnded;
+}

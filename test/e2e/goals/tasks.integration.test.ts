@@ -1,9 +1,12 @@
 /** The scenarios for an operator's tasks in simulation, and their seeds in a search. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { deepSeedOf } from '../../../src/campaign/index.ts';
 import { planSimulated } from '../../../src/cli/options/test-planning.ts';
 import { canUsePrivateMounts } from '../../../src/cluster/local/private-mounts.ts';
 import type { Plan } from '../../../src/core/index.ts';
+import { runCli } from '../support/test-cli.ts';
 import { GoalSystems } from './test-systems.ts';
 
 const systems = new GoalSystems();
@@ -20,6 +23,19 @@ describe('in simulation', () => {
       ['log-compaction', true],
     ]);
     expect((await systems.run('results/latest/plan.json')).verdict.digest).toBe(verdict.digest);
+  });
+
+  it.each([
+    [{ call: 'fsync' }, 'it needs FUSE disks'],
+    [{ file: 'wal' }, 'expected `call` beside it'],
+  ])('refuses a slow disk with %o', async (fields, message) => {
+    const schedule = [{ kind: 'slow-disk', target: 'n1', latency: '1s', at: '1s', ...fields }];
+    writeFileSync(
+      join(systems.folder, 'held.yaml'),
+      JSON.stringify({ name: 'held', system: 'raft', workload: 'kv', nemesis: { schedule } }),
+    );
+    const { code, stderr } = await runCli(systems.folder, 'run', 'held.yaml', ...simulated);
+    expect([code, stderr]).toEqual([254, expect.stringContaining(message)]);
   });
 
   it('file-points names its remedy', async () => {
