@@ -23,9 +23,8 @@ const AWAITED_FAILOVERS = 4;
 const DOWN_BEFORE_START_MS = 300;
 /** The duration of a fault of the system, like the time for which a member stays removed. */
 const TASK_MS = 200;
-/** A burst of the load gives a compaction something to do. */
-const BACKLOG_MS = 6000;
-const BACKLOG_OPERATIONS_MAX = 3000;
+/** Bursts of the load give a compaction something to do. They end at a count, because a slow machine also takes longer for the snapshot. */
+const BACKLOG = { writes: 1200, burstMs: 1000, burstsMax: 20, operationsPerBurstMax: 3000 } as const;
 const TASK_MAX_MS = 30_000;
 /** A second task may well wait for the held operation, so it gets only this long, or one failover. */
 const SECOND_TASK_MS = 1000;
@@ -160,7 +159,11 @@ function* prepareInstallation(service: ServiceView, mayCrash: boolean, context: 
 function* beginCompactions(node: NodeId, context: FullScenarioContext): ScenarioSteps {
   const { view } = context;
   const compactions = systemTasks(view).filter(({ purpose, isTask }) => purpose === 'compaction' && isTask);
-  if (compactions.length > 0 && view.allowsFullSpeed) yield* context.atFullSpeed(BACKLOG_MS, BACKLOG_OPERATIONS_MAX);
+  if (compactions.length === 0) return;
+  const writeCount = new Situation(context).counter('writes', view.plan.system.nodes, 'ok');
+  for (let count = 0; view.allowsFullSpeed && count < BACKLOG.burstsMax && writeCount() < BACKLOG.writes; count += 1) {
+    yield* context.atFullSpeed(BACKLOG.burstMs, BACKLOG.operationsPerBurstMax);
+  }
   for (const { name: kind } of compactions) yield* context.heal(yield* context.inject({ kind, target: [node] }, { mayBeIdle: true }));
 }
 
