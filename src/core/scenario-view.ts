@@ -113,6 +113,8 @@ export interface ReplicaView {
   votersOf(node: NodeId): readonly NodeId[] | undefined;
   /** What the node has last reported as `applied`, or else as `committed` or `stored`. */
   progressOf?(node: NodeId): number | undefined;
+  /** How often the node has answered a request for its status. */
+  statusCountOf?(node: NodeId): number;
   /** True unless the node reports otherwise. */
   hasReplica(node: NodeId): boolean;
   /** It grows when the node installs a snapshot that another one has sent, and with each line that matches `snapshotPattern`. */

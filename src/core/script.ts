@@ -25,7 +25,7 @@ export type Command =
   | { readonly type: 'await-work' }
   | { readonly type: 'check-recovery' }
   | { readonly type: 'demand-service' }
-  | { readonly type: 'demand-catch-up' }
+  | { readonly type: 'demand-catch-up'; readonly needsStatus: boolean }
   | { readonly type: 'demand-writes'; readonly nodes: readonly NodeId[]; readonly awaitedMs?: Ms }
   | { readonly type: 'clients'; readonly request: ClientRequest | 'end-requests' }
   | { readonly type: 'read-back' }
@@ -113,9 +113,12 @@ export function* demandService(): Script<boolean> {
   return (yield { type: 'demand-service' }) === true;
 }
 
-/** Waits for the nodes that lack what the others had when their fault ended. If one stays behind, the script ends here. */
-export function* demandCatchUp(): Script {
-  yield { type: 'demand-catch-up' };
+/**
+ * Waits for the nodes that lack what the others had when their fault ended. If one stays behind, the script ends here.
+ * `needsStatus`: a node that has ever reported its status must also do so again.
+ */
+export function* demandCatchUp({ needsStatus = false }: { readonly needsStatus?: boolean } = {}): Script {
+  yield { type: 'demand-catch-up', needsStatus };
 }
 
 /** For nodes that were awaited in vain. If they must serve as the faults are, and miss the deadline for that, the script ends here. */

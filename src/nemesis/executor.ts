@@ -194,7 +194,7 @@ export class Executor {
       case 'demand-service':
         return yield* this.#demandService();
       case 'demand-catch-up':
-        return yield* this.#demandCatchUp();
+        return yield* this.#demandCatchUp(command.needsStatus);
       case 'demand-writes':
         return yield* this.#demandWrites(command.nodes, command.awaitedMs);
       case 'clients':
@@ -379,9 +379,12 @@ export class Executor {
   }
 
   /** The final checks then judge the node as it is. One that is down is the business of another check. */
-  *#demandCatchUp(): Task {
-    const { plan, activity, isUp } = this.#options.view;
-    const behind = (): NodeId[] => plan.system.nodes.filter((node) => isUp(node) && activity.lacksProgress(node));
+  *#demandCatchUp(needsStatus: boolean): Task {
+    const { plan, activity, replicas, isUp } = this.#options.view;
+    const countOf = (node: NodeId): number => replicas.statusCountOf?.(node) ?? 0;
+    const countsBefore = new Map(plan.system.nodes.map((node) => [node, countOf(node)]));
+    const isSilent = (node: NodeId): boolean => needsStatus && countOf(node) > 0 && countOf(node) === countsBefore.get(node);
+    const behind = (): NodeId[] => plan.system.nodes.filter((node) => isUp(node) && (activity.lacksProgress(node) || isSilent(node)));
     const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
     if (!(yield* this.#awaitRecovery(() => behind().length === 0, bound))) this.#stuckNodes = behind();
   }

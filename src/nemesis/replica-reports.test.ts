@@ -25,3 +25,10 @@ it('takes a status without `hasReplica` for a replica, and such a trace event fo
   reports.observe({ node: 'n1', atMs: 2, polled: { askedAtMs: 2 } });
   expect(reports.hasReplica('n1')).toBe(true);
 });
+
+it('counts the statuses of each node, and no trace events', () => {
+  const reports = new ReplicaReports();
+  for (const atMs of [1, 2]) reports.observe({ node: 'n1', atMs, polled: { askedAtMs: atMs } });
+  reports.observe({ node: 'n2', atMs: 3, epoch: 2 });
+  expect([reports.statusCountOf('n1'), reports.statusCountOf('n2')]).toEqual([2, 0]);
+});

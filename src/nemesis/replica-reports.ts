@@ -8,9 +8,11 @@ export class ReplicaReports implements ReplicaView {
   readonly #snapshotCounts = new Map<NodeId, number>();
   /** `installedSnapshots` of the last status. */
   readonly #polledCounts = new Map<NodeId, number>();
+  readonly #statusCounts = new Map<NodeId, number>();
   #loggedCount = 0;
 
   observe({ node, voters, progress, hasReplica, installedSnapshots, polled }: NodeObservation): void {
+    if (polled !== undefined) this.#statusCounts.set(node, this.statusCountOf(node) + 1);
     if (progress !== undefined) this.#progress.set(node, { ...this.#progress.get(node), ...progress });
     if (voters !== undefined) this.#voters.set(node, [...voters]);
     if (hasReplica === false) this.#withoutReplica.add(node);
@@ -32,6 +34,10 @@ export class ReplicaReports implements ReplicaView {
   progressOf(node: NodeId): number | undefined {
     const { applied, committed, stored } = this.#progress.get(node) ?? {};
     return applied ?? committed ?? stored;
+  }
+
+  statusCountOf(node: NodeId): number {
+    return this.#statusCounts.get(node) ?? 0;
   }
 
   hasReplica(node: NodeId): boolean {

@@ -133,6 +133,8 @@ export class ScenarioRunner {
     attempt.result = yield* asScenario(scenario.name, call.run(place));
     yield* heal();
     const serves = options.overlapsNext === true || (yield* this.#recover(attempt.result));
+    // A node may hang when it already reports the progress of the others. The crash at the next point would repair it.
+    if (points !== undefined && own.registration?.watchesFiles === true) yield* this.#check(demandCatchUp({ needsStatus: true }));
     if (clients !== undefined) yield* askClients('end-requests');
     attempt.toMs = this.#nowMs();
     this.playing = undefined;

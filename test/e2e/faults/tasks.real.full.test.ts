@@ -54,6 +54,12 @@ describe.skipIf(possible !== true)('file-points', () => {
     if (place === 'compaction') expect(all).toMatch(/(was killed|lost power).*\(f\d+, before /);
   });
 
+  it('judges a node that hangs after a task, before the crash at the next point repairs it', async () => {
+    const verdict = await run('hangs-once', [...points, '--time-limit', '30s']);
+    expect(verdict.outcome).toBe('violation');
+    expect(rulesOf(verdict)).toContain('no-convergence');
+  });
+
   it('goes on in a search after a crash that has ended its run, without the faults that were tried', async () => {
     const suite = writeTaskStore(project.folder, 'needs-whole-copy', { timeLimit: '10s' });
     const verdicts = await project.run(suite, '--budget', '5m', '--bail', '2', '--nodes', '1');

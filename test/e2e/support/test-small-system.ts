@@ -6,6 +6,8 @@ interface SmallSystem {
   /** JavaScript that the server runs at its start, and before each operation. It sees `fs`, `dataFolder`, `store`, `count` and `response`. */
   readonly atStart?: string;
   readonly atOperation?: string;
+  /** JavaScript that it runs before it answers for its status. */
+  readonly atStatus?: string;
   /** Shell commands that run before the server, like `ulimit -n 64`. */
   readonly limits?: string;
   readonly env?: Readonly<Record<string, string>>;
@@ -17,7 +19,7 @@ interface SmallSystem {
 
 /** Writes a module for one server with registers in memory, and a suite of one short run: `NAME.mjs` and `NAME.yaml`. */
 export function writeSmallSystem(folder: string, name: string, system: SmallSystem, suite: object = {}): void {
-  const { atStart = '', atOperation = '', limits = ':', env = {}, starts = 'exec "$@"', fields = '' } = system;
+  const { atStart = '', atOperation = '', atStatus = '', limits = ':', env = {}, starts = 'exec "$@"', fields = '' } = system;
   const server = `
     const fs = require('node:fs');
     const [port, dataFolder] = process.argv.slice(2);
@@ -25,7 +27,10 @@ export function writeSmallSystem(folder: string, name: string, system: SmallSyst
     let count = 0;
     ${atStart};
     require('node:http').createServer((request, response) => {
-      if (request.url === '/status') return response.end('{}');
+      if (request.url === '/status') {
+        ${atStatus};
+        return response.end('{}');
+      }
       count += 1;
       ${atOperation};
       const { f, key, value } = JSON.parse(decodeURIComponent(request.url.slice(1)));

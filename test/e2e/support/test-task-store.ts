@@ -7,6 +7,7 @@ type Bug =
   | 'removes-log-first'
   | 'needs-whole-copy'
   | 'rewrites-log-at-start'
+  | 'hangs-once'
   | 'crashes-in-overlap'
   | 'drops-in-overlap'
   | 'answers-late';
@@ -26,10 +27,15 @@ const atStart = `
   fs.fsyncSync(log);
   syncFolder();
   let isBackingUp = false;
+  let isHung = false;
   let overlapCount = 0;
   let writeCount = 0;
 
   function compact() {
+    if (bug === 'hangs-once' && !fs.existsSync(__filename + '.hung')) {
+      fs.writeFileSync(__filename + '.hung', '');
+      isHung = true;
+    }
     if (bug === 'removes-log-first') fs.unlinkSync(path('log'));
     fs.writeFileSync(path('log.tmp'), everything(), { flush: true });
     fs.renameSync(path('log.tmp'), path('log'));
@@ -72,6 +78,7 @@ export function writeTaskStore(folder: string, bug: Bug, suite: object = {}): st
   const fields = `
     durable: ${bug !== 'not-durable'},
     operations: ['read', 'write'],
+    ...(${bug === 'hangs-once'} && { readStatus: () => ({ hasReplica: true }) }),
     faults: {
       compaction: { description: 'rewrites the log', purpose: 'compaction', begin: { method: 'POST', path: '/compact' } },
       ...(${bug !== 'needs-whole-copy'} && { backup: { description: 'copies the data', isInstant: true, mayOverlap: true, timeoutMs: 30_000, begin: { method: 'POST', path: '/backup' } } }),
@@ -86,6 +93,7 @@ export function writeTaskStore(folder: string, bug: Bug, suite: object = {}): st
     attemptTimeout: '20s',
     operationTimeout: '20s',
   };
-  writeSmallSystem(folder, 'store', { atStart: `const bug = '${bug}'; ${atStart}`, atOperation, fields }, { ...usual, ...suite });
+  const system = { atStart: `const bug = '${bug}'; ${atStart}`, atOperation, atStatus: 'if (isHung) return', fields };
+  writeSmallSystem(folder, 'store', system, { ...usual, ...suite });
   return 'store.yaml';
 }
