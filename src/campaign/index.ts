@@ -29,8 +29,8 @@ export {
   seedSharesOf,
   strategyOfSeed,
   variationOf,
-  withFollowUps,
 } from './explore/index.ts';
+export { withFollowUps } from './follow-up.ts';
 export {
   baselineFileOf,
   baselineOf,

@@ -3,6 +3,5 @@
 export { possibleRandomFaults } from '../../nemesis/index.ts';
 export { drawDeepPlan } from './deep.ts';
 export { drawLocalPlan, drawPlan, type ExploreStrategy, type SeedStrategies, strategyOfSeed, variationOf } from './draw-plan.ts';
-export { withFollowUps } from './follow-up.ts';
 export type { Fixed } from './kept.ts';
-export { deepSeedOf, longScenarioOf, type SeedShares, seedSharesOf } from './seed-shares.ts';
+export { deepSeedOf, laterSeedOfSameKind, longScenarioOf, type SeedShares, seedSharesOf } from './seed-shares.ts';

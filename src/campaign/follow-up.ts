@@ -2,9 +2,9 @@
  * A node that never starts again ends a run, and hides the points that would have come later. So a search goes on with another run of
  * that scenario, which leaves out the faults that were tried. Its plan lists them, so the stored plan repeats it.
  */
-import type { Plan, RunSummary } from '../../core/index.ts';
-import type { PlannedRun } from '../planned-runs.ts';
-import { laterSeedOfSameKind } from './seed-shares.ts';
+import type { Plan, RunSummary } from '../core/index.ts';
+import { laterSeedOfSameKind } from './explore/index.ts';
+import type { PlannedRun } from './planned-runs.ts';
 
 /** A run has ended early if its last attempt began within this share of its time limit. */
 const EARLY_SHARE = 0.9;
