@@ -2,22 +2,26 @@ import { expect, it } from 'vitest';
 import type { Plan, RunVerdict } from '../../core/index.ts';
 import { whyPlainDisks } from './plain-disks.ts';
 
-const pointsAlone = { watchesFiles: true, only: { name: 'file-points', isRequired: false }, drawnFrom: ['file-points'] };
+const aims = { watchesFiles: true, only: { name: 'file-points', isRequired: false }, drawnFrom: ['file-points'] };
+const hold = { kind: 'slow-disk', beganAtMs: 1000, effect: { heldOperation: 'fsync log on n2' } };
 
-function whyAfter(faults: object[], aims: object) {
+function whyAfter(fault: object) {
   const finding = { rule: 'no-convergence', message: 'n2 does not answer', node: 'n2', when: { fromMs: 5000, toMs: 9000 } };
-  const verdict = { outcome: 'violation', results: { liveness: { verdict: 'invalid', findings: [finding] } }, faults };
+  const verdict = { outcome: 'violation', results: { liveness: { verdict: 'invalid', findings: [finding] } }, faults: [fault] };
   return whyPlainDisks(verdict as unknown as RunVerdict, { checkers: [], aims } as unknown as Plan);
 }
 
-it('keeps a hang after any fault of a run whose only scenario needs FUSE disks', () => {
-  expect(whyAfter([{ kind: 'partition', beganAtMs: 1000 }], pointsAlone)).toBeUndefined();
+it.each([
+  ['a held operation', hold],
+  ['a power cut', { kind: 'power-cut', beganAtMs: 1000 }],
+])('keeps a hang after %s', (_, fault) => {
+  expect(whyAfter(fault)).toBeUndefined();
 });
 
 it.each([
-  ['before the first fault', [{ kind: 'partition', beganAtMs: 10_000 }], pointsAlone],
-  ['in a run that has other scenarios too', [{ kind: 'partition', beganAtMs: 1000 }], { watchesFiles: true }],
-  ['in a run of another scenario', [{ kind: 'partition', beganAtMs: 1000 }], { only: { name: 'lagging-voter', isRequired: false } }],
-])('repeats a hang %s on plain disks', (_, faults, aims) => {
-  expect(whyAfter(faults, aims)).toContain('failed before any power cut');
+  ['before the first held operation', { ...hold, beganAtMs: 10_000 }],
+  ['after a hold that has met no operation', { ...hold, effect: {} }],
+  ['after a partition', { kind: 'partition', beganAtMs: 1000 }],
+])('repeats a hang %s on plain disks', (_, fault) => {
+  expect(whyAfter(fault)).toContain('failed before any power cut');
 });

@@ -28,7 +28,7 @@ export function asksForFileWatches(plan: Plan): boolean {
 export function whyPlainDisks(verdict: RunVerdict, plan: Plan): string | undefined {
   const { outcome, code, reason = '', expected } = verdict;
   if (outcome === 'pass' || expected === true) return undefined;
-  if (outcome === 'violation' && (hasWrongAnswer(verdict, plan) || cannotBeConfirmed(verdict, plan))) return undefined;
+  if (outcome === 'violation' && (hasWrongAnswer(verdict, plan) || failedAfterPowerCut(verdict))) return undefined;
   if (outcome === 'inconclusive' && lacksItsScenario(verdict, plan)) return undefined;
   if (code === diskLacks) return asClause(reason);
   const how = outcome === 'violation' ? 'failed before any power cut' : `was ${outcome}`;
@@ -53,15 +53,10 @@ function lacksItsScenario({ scenarios = [] }: RunVerdict, { aims }: Plan): boole
   return results.length > 0 && results.every(({ state }) => state === 'unavailable');
 }
 
-/**
- * Whether the failure has followed a fault that a plain run would lack, so that the nodes have worked on these disks until then. That is a
- * power cut, a held operation, or any fault if the run's only scenario needs the disks.
- */
-function cannotBeConfirmed({ results, faults }: RunVerdict, { aims }: Plan): boolean {
+/** A plain run could not confirm such a failure, and until the power cut or the held operation the nodes have worked on these disks. */
+function failedAfterPowerCut({ results, faults }: RunVerdict): boolean {
   const failedAtMs = leadingFinding(results)?.finding.when?.toMs ?? Number.POSITIVE_INFINITY;
-  const needsWatches = aims?.watchesFiles === true && aims.only !== undefined;
-  const needsSuchDisks = ({ kind, effect }: FaultReport): boolean =>
-    needsWatches || kind === 'power-cut' || heldOperationOf(effect) !== undefined;
+  const needsSuchDisks = ({ kind, effect }: FaultReport): boolean => kind === 'power-cut' || heldOperationOf(effect) !== undefined;
   return faults.some((fault) => needsSuchDisks(fault) && fault.beganAtMs !== undefined && fault.beganAtMs <= failedAtMs);
 }
 

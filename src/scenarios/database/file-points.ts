@@ -55,7 +55,7 @@ export const filePoints: FullScenario<PointTask> = {
     if (isFirst) points.byPlace.set(task.name, []);
     trial?.point.tried.push(nameOfTrial(trial));
 
-    const run = yield* task.prepare(context, trial !== undefined && trial.fault !== 'hold');
+    const run = yield* task.prepare(context, trial?.fault === 'hold');
     const before = yield* points.operationsOf(run.node);
     const hold = trial === undefined ? undefined : yield* holdAt(trial, run, context);
     const isHeld = (): boolean => hold !== undefined && faultsWithIds([hold.id], view)[0]?.report.state === 'in-force';
@@ -106,19 +106,23 @@ function nextTrial(task: PointTask, { byPlace }: ScenarioPoints, view: FullScena
  * Two files disagree most when one is written and the other is not, so the first operation on each file comes first. A kill loses nothing
  * that was written, so before a sync a power cut shows more. Before any other operation, a kill is more certain to keep the earlier ones.
  */
-function openTrials({ name, mayHold, isUnderLoad }: PointTask, byPlace: ScenarioPoints['byPlace'], view: FullScenarioView): Trial[] {
+function openTrials(task: PointTask, byPlace: ScenarioPoints['byPlace'], view: FullScenarioView): Trial[] {
+  const { name, mayHold, holdsFirst, isUnderLoad } = task;
   const points = byPlace.get(name) ?? [];
   const tried = [...(view.plan.aims?.triedPoints?.[name] ?? []), ...points.flatMap((point) => point.tried)];
   const ofOtherTasks = [...byPlace].flatMap(([other, ofOther]) => (other === name ? [] : ofOther));
+  const isOwn = (point: FilePoint): boolean => !ofOtherTasks.some(({ file }) => file === point.file);
+  const firstOwnPoint = points.find(isOwn) ?? points[0];
   return points.flatMap((point) => {
     const isSync = point.call === 'fsync' || point.call === 'fdatasync';
     const inOrder: PointFault[] = isSync ? ['power-cut', 'hold', 'kill'] : ['kill', 'hold', 'power-cut'];
     const possible = inOrder.filter((fault) => (fault === 'hold' ? mayHold : view.allows(fault)));
     const isFirstOnFile = points.find(({ file }) => file === point.file) === point;
-    const mayBeOfLoad = isUnderLoad === true && ofOtherTasks.some(({ file }) => file === point.file);
+    const mayBeOfLoad = isUnderLoad === true && !isOwn(point);
     const leastRank = isFirstOnFile && !mayBeOfLoad ? 0 : 1;
     const isOpen = ({ fault }: Trial): boolean => !tried.includes(nameOfTrial({ point, fault }));
-    return possible.map((fault, index) => ({ point, fault, rank: leastRank + index })).filter(isOpen);
+    const comesFirst = (fault: PointFault): boolean => holdsFirst === true && fault === 'hold' && point === firstOwnPoint;
+    return possible.map((fault, index) => ({ point, fault, rank: comesFirst(fault) ? -1 : leastRank + index })).filter(isOpen);
   });
 }
 

@@ -36,8 +36,10 @@ export interface PointTask {
   readonly mayHold: boolean;
   /** The node also takes part in the load, so the operations that other tasks have too may have nothing to do with this one. */
   readonly isUnderLoad?: true;
-  /** Brings the cluster to the moment just before the task. `mayCrash`: a crash waits at one of its points. */
-  prepare(context: FullScenarioContext, mayCrash: boolean): ScenarioSteps<TaskRun>;
+  /** A hold brings a further task with it, so one hold comes before the crashes. */
+  readonly holdsFirst?: boolean;
+  /** Brings the cluster to the moment just before the task. `willHold`: a hold waits at one of its points. */
+  prepare(context: FullScenarioContext, willHold: boolean): ScenarioSteps<TaskRun>;
 }
 
 export interface TaskRun {
@@ -61,11 +63,10 @@ export function tasksOf(view: FullScenarioView): PointTask[] {
     // Faults that change the members differ in what happens to the removed node, and the points are on another one.
     const membership = ofSystem.find(({ purpose }) => purpose === 'membership');
     const faults = ofSystem.filter((fault) => fault.purpose !== 'membership' || (failsOver && fault === membership));
+    const installation = task(INSTALLATION, (context, willHold) => prepareInstallation(service, willHold, context));
     return [
       ...(failsOver ? [task(ELECTION, (context) => prepareElection(service, context))] : []),
-      ...(failsOver && canInstall(view)
-        ? [task(INSTALLATION, (context, mayCrash) => prepareInstallation(service, mayCrash, context))]
-        : []),
+      ...(failsOver && canInstall(view) ? [{ ...installation, holdsFirst: compactionsOf(view).length > 0 }] : []),
       ...faults.map((fault) => ({ ...task(fault.name, (context) => prepareFault(fault, service, context)), isUnderLoad: true as const })),
       startOf(service),
     ];
@@ -95,6 +96,10 @@ export function* interfere({ name }: PointTask, { node, cluster }: TaskRun, cont
 /** The faults of the system during which another node may fail. */
 function systemTasks(view: FullScenarioView): SystemFaultView[] {
   return view.systemFaults.filter(({ name, controlsCluster, mayOverlap }) => view.allows(name) && (controlsCluster !== true || mayOverlap));
+}
+
+function compactionsOf(view: FullScenarioView): SystemFaultView[] {
+  return systemTasks(view).filter(({ purpose, isTask }) => purpose === 'compaction' && isTask);
 }
 
 function canInstall(view: FullScenarioView): boolean {
@@ -137,12 +142,12 @@ function* prepareElection(service: ServiceView, context: FullScenarioContext): S
   };
 }
 
-/** A compaction may go on in the background long after its answer. So unless it will crash, the node first begins one for the snapshot to meet. */
-function* prepareInstallation(service: ServiceView, mayCrash: boolean, context: FullScenarioContext): ScenarioSteps<TaskRun> {
+/** A compaction may go on in the background long after its answer. So before a hold, the node begins one for the snapshot to meet. */
+function* prepareInstallation(service: ServiceView, willHold: boolean, context: FullScenarioContext): ScenarioSteps<TaskRun> {
   const { activity, replicas } = context.view;
   const cluster = yield* context.cluster(service);
   const node = cluster.oneOf(cluster.without([cluster.leader()]));
-  if (!mayCrash) yield* beginCompactions(node, context);
+  if (willHold) yield* beginCompactions(node, context);
   const { cut, snapshotCount } = yield* leaveBehind(node, cluster, context, new Situation(context, cluster));
   const sender = cluster.leader();
   return {
@@ -158,7 +163,7 @@ function* prepareInstallation(service: ServiceView, mayCrash: boolean, context: 
 
 function* beginCompactions(node: NodeId, context: FullScenarioContext): ScenarioSteps {
   const { view } = context;
-  const compactions = systemTasks(view).filter(({ purpose, isTask }) => purpose === 'compaction' && isTask);
+  const compactions = compactionsOf(view);
   if (compactions.length === 0) return;
   const writeCount = new Situation(context).counter('writes', view.plan.system.nodes, 'ok');
   for (let count = 0; view.allowsFullSpeed && count < BACKLOG.burstsMax && writeCount() < BACKLOG.writes; count += 1) {

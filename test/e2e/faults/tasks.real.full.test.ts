@@ -60,6 +60,11 @@ describe.skipIf(possible !== true)('file-points', () => {
     expect(rulesOf(verdict)).toContain('no-convergence');
   });
 
+  it('does not blame a store that hangs only on the disks which a search has chosen for it', async () => {
+    const verdicts = await project.run(writeTaskStore(project.folder, 'hangs-on-fuse'), '--explore', 'deep', '--seed', '2');
+    expect(verdicts.map(({ outcome }) => outcome).toSorted()).toEqual(['pass', 'violation']);
+  });
+
   it('goes on in a search after a crash that has ended its run, without the faults that were tried', async () => {
     const suite = writeTaskStore(project.folder, 'needs-whole-copy', { timeLimit: '10s' });
     const verdicts = await project.run(suite, '--budget', '5m', '--bail', '2', '--nodes', '1');

@@ -8,11 +8,13 @@ type Bug =
   | 'needs-whole-copy'
   | 'rewrites-log-at-start'
   | 'hangs-once'
+  | 'hangs-on-fuse'
   | 'crashes-in-overlap'
   | 'drops-in-overlap'
   | 'answers-late';
 
 const atStart = `
+  const FUSE_SUPER_MAGIC = 0x65735546;
   const path = (name) => dataFolder + '/' + name;
   const entry = (key, value) => '<' + JSON.stringify(key) + '=' + JSON.stringify(value) + '>';
   const everything = () => [...store].map(([key, value]) => entry(key, value)).join('');
@@ -36,6 +38,7 @@ const atStart = `
       fs.writeFileSync(__filename + '.hung', '');
       isHung = true;
     }
+    if (bug === 'hangs-on-fuse' && fs.statfsSync(dataFolder).type === FUSE_SUPER_MAGIC) isHung = true;
     if (bug === 'removes-log-first') fs.unlinkSync(path('log'));
     fs.writeFileSync(path('log.tmp'), everything(), { flush: true });
     fs.renameSync(path('log.tmp'), path('log'));
@@ -78,7 +81,7 @@ export function writeTaskStore(folder: string, bug: Bug, suite: object = {}): st
   const fields = `
     durable: ${bug !== 'not-durable'},
     operations: ['read', 'write'],
-    ...(${bug === 'hangs-once'} && { readStatus: () => ({ hasReplica: true }) }),
+    ...(${bug.startsWith('hangs')} && { readStatus: () => ({ hasReplica: true }) }),
     faults: {
       compaction: { description: 'rewrites the log', purpose: 'compaction', begin: { method: 'POST', path: '/compact' } },
       ...(${bug !== 'needs-whole-copy'} && { backup: { description: 'copies the data', isInstant: true, mayOverlap: true, timeoutMs: 30_000, begin: { method: 'POST', path: '/backup' } } }),
