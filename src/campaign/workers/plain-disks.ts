@@ -4,7 +4,6 @@
  */
 import {
   askedScenarioOf,
-  type FaultReport,
   type Finding,
   filePatternOf,
   heldOperationOf,
@@ -28,7 +27,7 @@ export function asksForFileWatches(plan: Plan): boolean {
 export function whyPlainDisks(verdict: RunVerdict, plan: Plan): string | undefined {
   const { outcome, code, reason = '', expected } = verdict;
   if (outcome === 'pass' || expected === true) return undefined;
-  if (outcome === 'violation' && (hasWrongAnswer(verdict, plan) || failedAfterPowerCut(verdict))) return undefined;
+  if (outcome === 'violation' && (hasWrongAnswer(verdict, plan) || cannotBeConfirmed(verdict))) return undefined;
   if (outcome === 'inconclusive' && lacksItsScenario(verdict, plan)) return undefined;
   if (code === diskLacks) return asClause(reason);
   const how = outcome === 'violation' ? 'failed before any power cut' : `was ${outcome}`;
@@ -53,11 +52,15 @@ function lacksItsScenario({ scenarios = [] }: RunVerdict, { aims }: Plan): boole
   return results.length > 0 && results.every(({ state }) => state === 'unavailable');
 }
 
-/** A plain run could not confirm such a failure, and until the power cut or the held operation the nodes have worked on these disks. */
-function failedAfterPowerCut({ results, faults }: RunVerdict): boolean {
+/** A plain run could not confirm a failure after a power cut or a held operation, and until then the nodes have worked on these disks. */
+function cannotBeConfirmed({ results, faults, scenarios = [] }: RunVerdict): boolean {
   const failedAtMs = leadingFinding(results)?.finding.when?.toMs ?? Number.POSITIVE_INFINITY;
-  const needsSuchDisks = ({ kind, effect }: FaultReport): boolean => kind === 'power-cut' || heldOperationOf(effect) !== undefined;
-  return faults.some((fault) => needsSuchDisks(fault) && fault.beganAtMs !== undefined && fault.beganAtMs <= failedAtMs);
+  // The time of a hang is that of the node's last progress, and the attempt of a hold may begin with a partition of that node.
+  const attempt = scenarios.flatMap(({ spans }) => spans).find(({ fromMs, toMs }) => fromMs <= failedAtMs && failedAtMs < toMs);
+  return faults.some(({ kind, effect, beganAtMs }) => {
+    if (beganAtMs === undefined || (kind !== 'power-cut' && heldOperationOf(effect) === undefined)) return false;
+    return beganAtMs <= (kind === 'slow-disk' ? (attempt?.toMs ?? failedAtMs) : failedAtMs);
+  });
 }
 
 function asClause(text: string): string {
