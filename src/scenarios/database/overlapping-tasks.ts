@@ -16,6 +16,8 @@ import { type FaultPlace, placesOfFaults, startTimed, unlessAllowed } from './pu
 const PAIRS_MAX = 1000;
 const ATTEMPTS_PER_TASK = 3;
 const ATTEMPT_MIN_MS = 1000;
+/** The duration of a second task that has an end, like the time for which a member stays removed. */
+const PARTNER_MS = 200;
 const PARTNER_WAIT_MS = 5000;
 const AWAITED_FAILOVERS = 2;
 
@@ -44,9 +46,10 @@ export const overlappingTasks: FullScenario<FaultPlace> = {
     const pairs = yield* injectInPairs(kind);
     const shareMs = view.plan.phases.safetyMs / (ATTEMPTS_PER_TASK * tasks.filter(({ isRepeatable }) => isRepeatable).length);
     const endMs = view.nowMs() + Math.max(ATTEMPT_MIN_MS, shareMs);
+    const isOver = (): boolean => countOverlaps(pairs, view) >= PAIRS_MAX || view.nowMs() >= endMs;
 
-    if (!isFirst) yield* disturb(drawPartner(kind, tasks, view), cluster, context);
-    yield* context.waitFor(() => countOverlaps(pairs, view) >= PAIRS_MAX, Math.max(0, endMs - view.nowMs()));
+    if (!isFirst) yield* disturb(drawPartner(kind, tasks, view), cluster, isOver, context);
+    yield* context.waitFor(isOver, Math.max(0, endMs - view.nowMs()));
     const situation = new Situation(context);
     situation.require(unless(() => countOverlaps(pairs, view) > 0, `each ${kind} was answered before the second one was due`));
     return situation.result;
@@ -64,15 +67,22 @@ function drawPartner(kind: string, tasks: readonly SystemFaultView[], view: Full
 }
 
 /** Only one node is away at a time, so the others are always enough to serve. */
-function* disturb(partner: SystemFaultView | undefined, cluster: ScenarioCluster | undefined, context: FullScenarioContext): ScenarioSteps {
+function* disturb(
+  partner: SystemFaultView | undefined,
+  cluster: ScenarioCluster | undefined,
+  isOver: () => boolean,
+  context: FullScenarioContext,
+): ScenarioSteps {
   const { view, injectInPairs } = context;
   const draw = <Item>(items: readonly Item[], what: string): Item => view.random.item(items, what, view.steps().length);
   if (partner?.isRepeatable === true && injectInPairs !== undefined) yield* injectInPairs(partner.name);
   else if (partner !== undefined) {
-    const target = partner.takesNode === true ? [draw(view.spareNodes, 'spare')] : partner.target;
-    const hasEnded = yield* startTimed({ kind: partner.name, target }, ATTEMPT_MIN_MS, context);
-    // The pairs may keep a correct cluster from finishing it, so they end first then.
-    if (!(yield* context.waitFor(hasEnded, PARTNER_WAIT_MS))) return;
+    do {
+      const target = partner.takesNode === true ? [draw(view.spareNodes, 'spare')] : partner.target;
+      const hasEnded = yield* startTimed({ kind: partner.name, target }, PARTNER_MS, context);
+      // The pairs may keep a correct cluster from finishing it, so they end first then.
+      if (!(yield* context.waitFor(hasEnded, PARTNER_WAIT_MS))) return;
+    } while (!isOver());
   }
   if (cluster !== undefined && (partner === undefined || draw([true, false], 'failover'))) yield* failOver(cluster, context);
 }
