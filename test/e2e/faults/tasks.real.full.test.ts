@@ -61,8 +61,10 @@ describe.skipIf(possible !== true)('file-points', () => {
   });
 
   it('does not blame a store that hangs only on the disks which a search has chosen for it', async () => {
-    const verdicts = await project.run(writeTaskStore(project.folder, 'hangs-on-fuse'), '--explore', 'deep', '--seed', '2');
-    expect(verdicts.map(({ outcome }) => outcome).toSorted()).toEqual(['pass', 'violation']);
+    const suite = writeTaskStore(project.folder, 'hangs-on-fuse');
+    const { all, exitCode } = await project.faultline('run', suite, '--explore', 'deep', '--seed', '2');
+    expect(exitCode, all).toBe(0);
+    expect(all).toContain('a first try on FUSE disks failed before any power cut');
   });
 
   it('goes on in a search after a crash that has ended its run, without the faults that were tried', async () => {
