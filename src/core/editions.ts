@@ -53,7 +53,8 @@ export function hasDefault(planOrEntry: WithEdition, name: keyof typeof firstEdi
   return editionOf(planOrEntry) >= firstEditions[name];
 }
 
-/** Whether scenarios may choose this fault of a system. An adapter that declares a transfer thus keeps the runs of edition 1. */
-export function isOfEdition({ purpose }: { readonly purpose?: string }, planOrEntry: WithEdition): boolean {
-  return purpose !== 'leadership' || hasDefault(planOrEntry, 'transfers');
+/** Whether scenarios may choose this fault of a system. An adapter that gets a further fault thus keeps the runs of edition 1. */
+export function isOfEdition(fault: { readonly purpose?: string; readonly since?: Edition }, planOrEntry: WithEdition): boolean {
+  if (editionOf(planOrEntry) < (fault.since ?? 0)) return false;
+  return fault.purpose !== 'leadership' || hasDefault(planOrEntry, 'transfers');
 }

@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -29,6 +28,8 @@ import {
   sameStatus,
 } from '../../../src/system/index.ts';
 import { readClusterLog } from './cluster-log.ts';
+import { ask, database, JsonRpcConnection, refusedIf } from './json-rpc.ts';
+import { addressOf, leadershipTransfer, memberReplacement, socketOf, votersIn, wasEmptied } from './members.ts';
 import { plans } from './plans.ts';
 
 interface OvsdbConfig {
@@ -44,8 +45,7 @@ interface OvsdbConfig {
 
 const defaultConfig: OvsdbConfig = { binary: 'ovsdb-server', electionMs: 1000, leaderReads: false, leaderOnly: true };
 
-/** The name of the database, and the table with all keys. */
-const database = 'Store';
+/** The table with all keys. */
 const table = 'Entry';
 
 const schema = {
@@ -93,7 +93,7 @@ export const ovsdb: System = defineSystem({
   converged: (bodies) => [...bodies.values()].every((body) => isJsonObject(body) && body['data'] !== null) && sameStatus('data')(bodies),
   readStatus(body) {
     if (!isJsonObject(body)) return undefined;
-    const { role, term, applied, failed, data = null } = body;
+    const { role, term, applied, failed, voters, data = null } = body;
     // After an I/O error a server keeps its role, but takes no part in the cluster until its next start.
     if (failed === true) return { role: 'failed', leads: false, halted: true };
     const hash = createHash('sha256').update(JSON.stringify(data)).digest('hex').slice(0, 16);
@@ -102,6 +102,7 @@ export const ovsdb: System = defineSystem({
       leads: role === 'leader',
       epoch: Number(term),
       atomic: true,
+      ...(Array.isArray(voters) && { voters: voters.map(String) }),
       ...(typeof applied === 'number' && data !== null && { state: { index: applied, hash } }),
     };
   },
@@ -127,6 +128,8 @@ export const ovsdb: System = defineSystem({
       target: 'leader',
       begin: ({ host, ports, state = {} }) => ask({ host, port: ports.status }, (control) => changeElectionTimer(control, state)),
     },
+    'leadership-transfer': leadershipTransfer,
+    'member-replacement': memberReplacement,
   },
   cleanUp: restoreElectionTimer,
   plans,
@@ -137,14 +140,17 @@ export const ovsdb: System = defineSystem({
   }),
 });
 
-/** `applied` is null if the status does not have it. */
-async function readCluster(control: JsonRpcConnection): Promise<{ role: string; term: number; applied: number | null; failed?: true }> {
+/** `applied` and `voters` are null if the status does not have them. */
+type ClusterStatus = { role: string; term: number; applied: number | null; voters: NodeId[] | null; failed?: true };
+
+async function readCluster(control: JsonRpcConnection): Promise<ClusterStatus> {
   const text = String(await control.ask('cluster/status', [database]));
   const applied = Number(/^Log: \[\d+, (\d+)\]/m.exec(text)?.[1]) - 1 - Number(/^Entries not yet applied: (\d+)/m.exec(text)?.[1]);
   return {
     role: /^Role: (\w+)/m.exec(text)?.[1] ?? '',
     term: Number(/^Term: (\d+)/m.exec(text)?.[1] ?? 0),
     applied: applied >= 0 ? applied : null,
+    voters: votersIn(text) ?? null,
     ...(/^Status: failed/m.test(text) && { failed: true }),
   };
 }
@@ -152,13 +158,6 @@ async function readCluster(control: JsonRpcConnection): Promise<{ role: string; 
 /** A node refuses if it has applied nothing since its last snapshot, has not joined yet, or has failed. */
 function compact(connection: JsonRpcConnection): Promise<Json> {
   return connection.ask('ovsdb-server/compact', []).catch(refusedIf(/not storing a duplicate snapshot|cannot store a snapshot/));
-}
-
-/** Gives an error with such a message the status 409, which says that the node cannot do this now. */
-function refusedIf(message: RegExp): (error: Error) => never {
-  return (error) => {
-    throw message.test(error.message) ? Object.assign(error, { status: 409 }) : error;
-  };
 }
 
 async function changeElectionTimer(control: JsonRpcConnection, state: RunState): Promise<Json> {
@@ -197,29 +196,25 @@ const relay = fileURLToPath(packageUrl('dist/nodes/adapters/ovsdb/relay-main.js'
 const databaseName = 'store.db';
 const controlSocket = 'control.sock';
 
-function socketOf(node: NodeId): string {
-  return `${node}.sock`;
-}
-
 function parseHostAndPort(address: string): Address {
   const [host = '', port] = address.split(':');
   return { host, port: Number(port) };
 }
 
-/** The first node creates the cluster; the others join it when they start for the first time. */
-function databaseFile({ node, addresses, dataFolder, config }: Configured<NodeLaunch, OvsdbConfig>): string {
+/** The first node creates the cluster; the others join it when they start for the first time, and so does an emptied node. */
+function databaseFile({ node, addresses, dataFolder, config, state }: Configured<NodeLaunch, OvsdbConfig>): string {
   const file = join(dataFolder, databaseName);
   if (existsSync(file)) return file;
-  const [first, ...others] = Object.keys(addresses).map((name) => `unix:${socketOf(name)}`);
-  const own = `unix:${socketOf(node)}`;
+  const all = Object.keys(addresses).map(addressOf);
+  const own = addressOf(node);
   const { binary, electionMs } = config;
   const tool = binary.replace(/[^/]*$/, 'ovsdb-tool');
-  if (own === first) {
+  if (own === all[0] && !wasEmptied(node, state)) {
     const description = join(dataFolder, 'schema.json');
     writeFileSync(description, JSON.stringify(schema));
     execFileSync(tool, [`--election-timer=${electionMs}`, 'create-cluster', file, description, own]);
   } else {
-    const remotes = [first ?? '', ...others.filter((other) => other !== own)];
+    const remotes = all.filter((other) => other !== own);
     execFileSync(tool, ['join-cluster', file, database, own, ...remotes]);
   }
   return file;
@@ -235,16 +230,6 @@ async function readAll(connection: JsonRpcConnection): Promise<JsonObject> {
       .map(({ key, value }): [string, Json] => [key, value])
       .sort(),
   );
-}
-
-/** Opens a connection for a single question. */
-async function ask<Answer>(address: Address, question: (connection: JsonRpcConnection) => Promise<Answer>): Promise<Answer> {
-  const connection = await JsonRpcConnection.open(address);
-  try {
-    return await question(connection);
-  } finally {
-    connection.close();
-  }
 }
 
 async function attempt(connection: JsonRpcConnection, operation: Operation, config: OvsdbConfig): Promise<AttemptResult> {
@@ -305,83 +290,4 @@ async function readServer(connection: JsonRpcConnection): Promise<JsonObject> {
   const [read] = (await transact(connection, [step], '_Server')) ?? [];
   const [row] = isJsonObject(read) && Array.isArray(read['rows']) ? read['rows'] : [];
   return isJsonObject(row) ? row : {};
-}
-
-/** A connection that speaks JSON-RPC as OVSDB does (RFC 7047, section 4): objects that follow each other without a separator. */
-export class JsonRpcConnection {
-  readonly #socket: Socket;
-  readonly #objects = new ObjectSplitter();
-  readonly #waiting = new Map<number, { resolve(result: Json): void; reject(error: Error): void }>();
-  #requests = 0;
-
-  private constructor(socket: Socket) {
-    this.#socket = socket;
-    socket.on('data', (text: string) => {
-      for (const object of this.#objects.add(text)) this.#receive(JSON.parse(object) as JsonObject);
-    });
-    socket.on('close', () => {
-      for (const { reject } of this.#waiting.values()) reject(new Error('the connection was closed before the answer'));
-      this.#waiting.clear();
-    });
-  }
-
-  static open({ host, port }: Address): Promise<JsonRpcConnection> {
-    return new Promise((resolve, reject) => {
-      const socket = connect(port, host).setNoDelay().setEncoding('utf8');
-      // Once the connection is open, `close` follows every error, and tells those who wait.
-      socket.on('error', reject);
-      socket.once('connect', () => resolve(new JsonRpcConnection(socket)));
-    });
-  }
-
-  /** Resolves to the result. Rejects if the server reports an error, or if the connection is closed before the answer. */
-  ask(method: string, params: readonly Json[]): Promise<Json> {
-    if (this.#socket.destroyed) return Promise.reject(new Error('the connection is closed'));
-    this.#requests += 1;
-    const id = this.#requests;
-    return new Promise((resolve, reject) => {
-      this.#waiting.set(id, { resolve, reject });
-      this.#socket.write(JSON.stringify({ method, params, id }));
-    });
-  }
-
-  close(): void {
-    this.#socket.destroy();
-  }
-
-  #receive({ method, params = [], id = null, result = null, error = null }: JsonObject): void {
-    // The server asks now and then whether its client is still there.
-    if (method === 'echo') return void this.#socket.write(JSON.stringify({ id, result: params, error: null }));
-    const waiting = this.#waiting.get(Number(id));
-    this.#waiting.delete(Number(id));
-    if (error === null) waiting?.resolve(result);
-    else waiting?.reject(new Error(isJsonObject(error) ? JSON.stringify(error) : String(error)));
-  }
-}
-
-/** Finds the ends of JSON objects in a stream of text. */
-export class ObjectSplitter {
-  #object = '';
-  #depth = 0;
-  #isInString = false;
-  #isEscaped = false;
-
-  /** Adds text to the stream, and returns the objects that are complete now. */
-  add(text: string): string[] {
-    const complete: string[] = [];
-    for (const character of text) {
-      this.#object += character;
-      if (this.#isEscaped) this.#isEscaped = false;
-      else if (character === '\\') this.#isEscaped = true;
-      else if (character === '"') this.#isInString = !this.#isInString;
-      else if (!this.#isInString && character === '{') this.#depth += 1;
-      else if (!this.#isInString && character === '}') {
-        this.#depth -= 1;
-        if (this.#depth > 0) continue;
-        complete.push(this.#object);
-        this.#object = '';
-      }
-    }
-    return complete;
-  }
 }

@@ -67,6 +67,14 @@ describe('a search on real processes', () => {
     }
   });
 
+  it.each([
+    [1, false],
+    [2, true],
+  ] as const)('in edition %i, has a fault with `since: 2`: %s', async (edition, hasIt) => {
+    const plans = await firstPlans(edition, 6, 'ovsdb');
+    expect(JSON.stringify(plans.map((plan) => [plan?.aims?.scenarioFaults, plan?.faults])).includes('member-replacement')).toBe(hasIt);
+  });
+
   it('spends no seed on them if the system can have neither', async () => {
     const plans = await firstPlans(2, 4, 'pysyncobj');
     expect(plans.map((plan) => plan?.aims?.databaseScenarios)).toEqual(['all', 'default', undefined, 'all']);

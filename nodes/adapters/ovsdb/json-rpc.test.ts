@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ObjectSplitter } from './system.ts';
+import { ObjectSplitter } from './json-rpc.ts';
 
 it('finds the ends of objects, however the stream is cut', () => {
   const objects = ['{"a":{"b":"} \\" {"}}', '{}', '{"c":["{\\\\"]}'];
