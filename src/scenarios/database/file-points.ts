@@ -36,7 +36,7 @@ interface Trial {
 export const filePoints: FullScenario<PointTask> = {
   name: 'file-points',
   description:
-    'A node is killed, loses power or is held at each class of file operation that a task causes: an election, a start, a snapshot, its installation, a compaction or a change of members. During a hold, a failover or a second task runs. Shows files that disagree after a crash, and races with a thread that waits for its disk.',
+    'A node is killed, loses power or is held at each class of file operation in a task, like an election, a start or a snapshot. Shows files that disagree after a crash, and races with a thread that waits for its disk.',
   situation: 'a fault meets a file operation of the task',
   uses: ['kill'],
   usesAnyFault: true,
