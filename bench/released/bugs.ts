@@ -258,4 +258,14 @@ export const bugs: readonly Bug[] = [
     buggy: { from: 'debian', version: '3.4.23' },
     fixedIn: '3.6.0',
   },
+  {
+    name: 'etcd-removed-status',
+    chosen: 'known beforehand',
+    report: 'https://github.com/etcd-io/etcd/issues/21966',
+    summary: 'a member crashes if it is asked for its status just as it is removed',
+    symptoms: [{ findings: crashed, logged: /\(\*RaftCluster\)\.IsLocalMemberLearner\(/ }],
+    system: 'etcd',
+    options: ['--nodes', '3'],
+    buggy: { from: 'conda-forge', version: '3.4.7' },
+  },
 ];
