@@ -3,8 +3,7 @@
  * counts the bugs found. Each bug gets a default run, and a search if that misses it. The exit code is 1 if
  * this build misses its target (`meetsTarget`). Build first (`npm run build`). Needs Debian 12 and micromamba.
  *
- *   --only NAME,NAME       default: all bugs that are not held out
- *   --held-out             adds the held-out bugs to that default
+ *   --only NAME,NAME       default: all bugs
  *   --seed 1               of the default runs; a search draws its own
  *   --budget 10m           of each search; `none` leaves the searches out
  *   --no-controls          leaves out the releases without the bug
@@ -20,7 +19,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Build, choose, chooseBuilds, countOf, faultline, type Outcome, outcomeOf, printTable, refuse, runAll } from './builds.ts';
 import { interrupted } from './interrupts.mjs';
-import { type Bug, bugs, type Release, targetBugs } from './released/bugs.ts';
+import { type Bug, bugs, isUnfixedBug, type Release, targetBugs } from './released/bugs.ts';
 import { heldOutBugs } from './released/held-out.ts';
 import { defaultCache, provide } from './released/releases.ts';
 import { readViolations, shows, type Violation } from './released/symptoms.ts';
@@ -31,8 +30,8 @@ const SEARCH_SHARE_MIN = 0.75;
 const stages = ['default', 'search', 'control'] as const;
 type Stage = (typeof stages)[number];
 
-/** A `violation` is any finding but the bug's symptom in the buggy release. */
-type Result = 'found' | Outcome;
+/** A `violation` is any finding but the bug's symptom in the buggy release. A control may have an `unfixed bug` of the benchmark. */
+type Result = 'found' | 'unfixed bug' | Outcome;
 
 interface Row {
   readonly bug: Bug;
@@ -52,7 +51,6 @@ interface FinishedCommand {
 const { values: options } = parseArgs({
   options: {
     only: { type: 'string' },
-    'held-out': { type: 'boolean', default: false },
     seed: { type: 'string', default: '1' },
     budget: { type: 'string', default: '10m' },
     'no-controls': { type: 'boolean', default: false },
@@ -72,7 +70,6 @@ if (options.list) printBugs();
 else await measure();
 
 function chooseBugs(): Bug[] {
-  if (options.only === undefined && !options['held-out']) return [...bugs];
   const all = [...bugs, ...heldOutBugs];
   const allNames = all.map(({ name }) => name);
   const names = choose('only', options.only, allNames);
@@ -135,8 +132,14 @@ async function runStage(row: Row, stage: Stage, folder: string): Promise<void> {
 
   const candidates = stage === 'control' ? [] : finished.violations;
   const proof = candidates.find((violation) => bug.symptoms.some((symptom) => shows(violation, symptom)));
-  row.results[stage] = proof === undefined ? finished.outcome : 'found';
+  const isExcused = stage === 'control' && hasOnlyUnfixedBugs(finished, bug);
+  const otherwise = isExcused ? 'unfixed bug' : finished.outcome;
+  row.results[stage] = proof === undefined ? otherwise : 'found';
   console.error(`${bug.name}, ${build.name} build, ${stage}: ${row.results[stage]} (${(proof ?? finished).folder})`);
+}
+
+function hasOnlyUnfixedBugs({ outcome, violations }: FinishedCommand, { system }: Bug): boolean {
+  return outcome === 'violation' && violations.length > 0 && violations.every((violation) => isUnfixedBug(violation, system));
 }
 
 /** Undefined if the row does not need the stage. A control gets a search if only a search has found the bug. */

@@ -2,7 +2,7 @@
  * The published bugs of `npm run bench -- released`. A bug stays in this table even if no run finds
  * it. The choice of bugs and their symptoms are model-labelled.
  */
-import type { Symptom } from './symptoms.ts';
+import { type Symptom, shows, type Violation } from './symptoms.ts';
 
 export interface Release {
   /** A package of Debian 12 must be installed. One of conda-forge is fetched. */
@@ -16,7 +16,7 @@ export interface Bug {
    * `by its report`: before any run of Faultline had looked for the bug.
    * `known beforehand`: Faultline had found the bug, or was changed to find it.
    * `by the rule`: the rule in `bench/README.md` chose it for development.
-   * `held out`: that rule chose it to run only when the scenarios are finished.
+   * `held out`: that rule chose it to run only after `file-points` and `overlapping-tasks` were finished.
    */
   readonly chosen: 'by its report' | 'known beforehand' | 'by the rule' | 'held out';
   readonly report: string;
@@ -268,4 +268,20 @@ export const bugs: readonly Bug[] = [
     options: ['--nodes', '3'],
     buggy: { from: 'conda-forge', version: '3.4.7' },
   },
+  {
+    name: 'etcd-snapshot-rename',
+    chosen: 'known beforehand',
+    report: 'https://github.com/etcd-io/etcd/issues/22498',
+    summary: 'a power cut undoes the rename of a received snapshot, and the member never starts again',
+    symptoms: [{ findings: failedStart, fault: 'power-cut', logged: /failed to recover v3 backend from snapshot/ }],
+    system: 'etcd',
+    options: ['--nodes', '3'],
+    buggy: { from: 'conda-forge', version: '3.4.9' },
+  },
 ];
+
+/** Whether the violation is a bug that no release has fixed. A control has such a bug too, so that is no false alarm. */
+export function isUnfixedBug(violation: Violation, system: Bug['system']): boolean {
+  const unfixed = bugs.filter((bug) => bug.system === system && bug.fixedIn === undefined);
+  return unfixed.some(({ symptoms }) => symptoms.some((symptom) => shows(violation, symptom)));
+}

@@ -1,6 +1,6 @@
 /**
- * The held-out bugs of `npm run bench -- released`. Do not read on while you work on scenarios, faults or adapters: these bugs measure
- * what that work finds without knowing them. Their choice and their symptoms are model-labelled.
+ * The bugs of `npm run bench -- released` that were held out while `file-points` and `overlapping-tasks` were developed. They are no
+ * blind test of any later change. Their choice and their symptoms are model-labelled.
  */
 import { type Bug, crashed, failedStart, stuck } from './bugs.ts';
 
@@ -12,7 +12,7 @@ const refusedAsInProgress =
 
 export const heldOutBugs: readonly Bug[] = [
   {
-    name: 'held-out-etcd',
+    name: 'etcd-forced-cluster',
     chosen: 'held out',
     report: 'https://github.com/etcd-io/etcd/issues/12285',
     summary: 'a member whose log has added a learner crashes when it is started as a new cluster',
@@ -24,7 +24,7 @@ export const heldOutBugs: readonly Bug[] = [
     control: { from: 'conda-forge', version: '3.4.14' },
   },
   {
-    name: 'held-out-nats',
+    name: 'nats-failed-truncation',
     chosen: 'held out',
     report: 'https://github.com/nats-io/nats-server/pull/3911',
     summary: 'a replica that cannot cut its log back never catches up',
@@ -36,7 +36,7 @@ export const heldOutBugs: readonly Bug[] = [
   },
   // ZooKeeper has only one eligible commit, so etcd fills its second place.
   {
-    name: 'held-out-etcd-2',
+    name: 'etcd-peer-names',
     chosen: 'held out',
     report: 'https://github.com/etcd-io/etcd/issues/11013',
     summary: 'a new member does not start if its settings have other names for the same peers',
@@ -48,7 +48,7 @@ export const heldOutBugs: readonly Bug[] = [
     control: { from: 'conda-forge', version: '3.4.16' },
   },
   {
-    name: 'held-out-ovsdb',
+    name: 'ovsdb-interrupted-join',
     chosen: 'held out',
     report: 'https://github.com/ovn-org/ovn/issues/235',
     summary: 'a server cannot join if the leader that began to add it loses the lead and regains it',
@@ -59,7 +59,7 @@ export const heldOutBugs: readonly Bug[] = [
     fixedIn: '3.1.5',
   },
   {
-    name: 'held-out-pysyncobj',
+    name: 'pysyncobj-late-answer',
     chosen: 'held out',
     report: 'https://github.com/bakwc/PySyncObj/pull/194',
     summary: 'a follower stops working if the answer to a forwarded command arrives after it has applied that index',

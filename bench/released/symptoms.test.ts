@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { makeFolder } from '../../src/test-resources.ts';
-import { bugs } from './bugs.ts';
+import { bugs, isUnfixedBug } from './bugs.ts';
 import { readViolations, shows } from './symptoms.ts';
 
 const folder = makeFolder();
@@ -15,8 +15,7 @@ interface StoredRun {
   readonly log?: string;
 }
 
-/** Stores the run, and returns the bugs of the system that it counts for. */
-function bugsShown(system: string, { finding, outcome = 'violation', faults = [], log = '' }: StoredRun): string[] {
+function store(system: string, { finding, outcome = 'violation', faults = [], log = '' }: StoredRun) {
   const resultsFolder = mkdtempSync(join(folder.path, 'results-'));
   const run = join(resultsFolder, system, '20260101T000000.000Z-1');
   mkdirSync(join(run, 'logs'), { recursive: true });
@@ -24,8 +23,13 @@ function bugsShown(system: string, { finding, outcome = 'violation', faults = []
   writeFileSync(join(run, 'logs/n1.log'), log);
   const results = { checker: { verdict: 'invalid', findings: [{ message: '', ...finding }] } };
   writeFileSync(join(run, 'verdict.json'), JSON.stringify({ outcome, faults, results }));
+  return readViolations(resultsFolder);
+}
+
+/** Stores the run, and returns the bugs of the system that it counts for. */
+function bugsShown(system: string, run: StoredRun): string[] {
   const candidates = bugs.filter((bug) => bug.system === system);
-  return readViolations(resultsFolder).flatMap((violation) => {
+  return store(system, run).flatMap((violation) => {
     return candidates.filter(({ symptoms }) => symptoms.some((symptom) => shows(violation, symptom))).map(({ name }) => name);
   });
 }
@@ -84,4 +88,13 @@ it.each([
 ])('counts a refusal to add n3 after "%s" as %j', (lines, names) => {
   const log = `${lines}\nadding n3 (60cf at unix:n3.sock) to cluster 1a2b failed (not leader)\n`;
   expect(bugsShown('ovsdb', { finding: { rule: 'core-stuck' }, log })).toEqual(names);
+});
+
+it.each([
+  ['panic: failed to recover v3 backend from snapshot', true],
+  ['panic: state.commit 47 is out of range [39, 40]', false],
+  ['panic: something else', false],
+])('excuses a control of etcd that logs "%s" after a power cut: %s', (log, isExcused) => {
+  const violations = store('etcd', { finding: { rule: 'node-died' }, faults: [{ kind: 'power-cut', state: 'in-force' }], log });
+  expect(violations.map((violation) => isUnfixedBug(violation, 'etcd'))).toEqual([isExcused]);
 });
