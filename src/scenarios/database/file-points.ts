@@ -21,6 +21,7 @@ const HOLD_MAX_MS = 15_000;
 const AFTERMATH_MS = 300;
 /** Before a crash, the node's other threads get this long to tell the cluster what the held one has not yet stored. */
 const BEFORE_CRASH_MS = 100;
+const BRIEF_HOLD_MS = 100;
 const DOWN_MS = 20;
 const OCCURRENCE_MAX = 8;
 
@@ -31,6 +32,8 @@ interface Trial {
   readonly fault: PointFault;
   /** All trials of a lower rank come first, in every task. */
   readonly rank: number;
+  /** The second task of this hold is a compaction that has begun before. A further one could outlast it, or repair a node that hangs. */
+  readonly meetsCompaction?: true;
 }
 
 export const filePoints: FullScenario<PointTask> = {
@@ -55,7 +58,7 @@ export const filePoints: FullScenario<PointTask> = {
     if (isFirst) points.byPlace.set(task.name, []);
     trial?.point.tried.push(nameOfTrial(trial));
 
-    const run = yield* task.prepare(context, trial?.fault === 'hold');
+    const run = yield* task.prepare(context, trial?.meetsCompaction === true);
     const before = yield* points.operationsOf(run.node);
     const hold = trial === undefined ? undefined : yield* holdAt(trial, run, context);
     const isHeld = (): boolean => hold !== undefined && faultsWithIds([hold.id], view)[0]?.report.state === 'in-force';
@@ -72,8 +75,9 @@ export const filePoints: FullScenario<PointTask> = {
       return trial === undefined ? 'there was time only to note the points' : 'the awaited file operations did not come again';
     }
     trial.point.isReached = true;
-    if (trial.fault === 'hold') yield* interfere(task, run, context);
-    else yield* crash(trial.fault, run, context);
+    if (trial.fault !== 'hold') yield* crash(trial.fault, run, context);
+    else if (trial.meetsCompaction) yield* context.sleep(BRIEF_HOLD_MS);
+    else yield* interfere(task, run, context);
     yield* context.heal(hold);
     yield* run.finish();
     return true;
@@ -107,7 +111,7 @@ function nextTrial(task: PointTask, { byPlace }: ScenarioPoints, view: FullScena
  * that was written, so before a sync a power cut shows more. Before any other operation, a kill is more certain to keep the earlier ones.
  */
 function openTrials(task: PointTask, byPlace: ScenarioPoints['byPlace'], view: FullScenarioView): Trial[] {
-  const { name, mayHold, holdsFirst, isUnderLoad } = task;
+  const { name, mayHold, canMeetCompaction, isUnderLoad } = task;
   const points = byPlace.get(name) ?? [];
   const tried = [...(view.plan.aims?.triedPoints?.[name] ?? []), ...points.flatMap((point) => point.tried)];
   const ofOtherTasks = [...byPlace].flatMap(([other, ofOther]) => (other === name ? [] : ofOther));
@@ -120,14 +124,14 @@ function openTrials(task: PointTask, byPlace: ScenarioPoints['byPlace'], view: F
     const isFirstOnFile = points.find(({ file }) => file === point.file) === point;
     const mayBeOfLoad = isUnderLoad === true && !isOwn(point);
     const leastRank = isFirstOnFile && !mayBeOfLoad ? 0 : 1;
-    const isOpen = ({ fault }: Trial): boolean => !tried.includes(nameOfTrial({ point, fault }));
-    const comesFirst = (fault: PointFault): boolean => holdsFirst === true && fault === 'hold' && point === firstOwnPoint;
-    return possible.map((fault, index) => ({ point, fault, rank: comesFirst(fault) ? -1 : leastRank + index })).filter(isOpen);
+    const trials = possible.map((fault, index): Trial => ({ point, fault, rank: leastRank + index }));
+    if (canMeetCompaction && point === firstOwnPoint) trials.push({ point, fault: 'hold', rank: -1, meetsCompaction: true });
+    return trials.filter((trial) => !tried.includes(nameOfTrial(trial)));
   });
 }
 
-function nameOfTrial({ point, fault }: Pick<Trial, 'point' | 'fault'>): string {
-  return `${fault} at ${point.call} ${point.file}`;
+function nameOfTrial({ point, fault, meetsCompaction }: Trial): string {
+  return `${fault} at ${point.call} ${point.file}${meetsCompaction ? ' during a compaction' : ''}`;
 }
 
 /** The first fault at a point waits for its first operation, and later ones for a drawn one. */

@@ -36,10 +36,10 @@ export interface PointTask {
   readonly mayHold: boolean;
   /** The node also takes part in the load, so the operations that other tasks have too may have nothing to do with this one. */
   readonly isUnderLoad?: true;
-  /** A hold brings a further task with it, so one hold comes before the crashes. */
-  readonly holdsFirst?: boolean;
-  /** Brings the cluster to the moment just before the task. `willHold`: a hold waits at one of its points. */
-  prepare(context: FullScenarioContext, willHold: boolean): ScenarioSteps<TaskRun>;
+  /** Whether the node can begin a compaction that is still at work during the task. */
+  readonly canMeetCompaction?: boolean;
+  /** Brings the cluster to the moment just before the task. */
+  prepare(context: FullScenarioContext, meetsCompaction: boolean): ScenarioSteps<TaskRun>;
 }
 
 export interface TaskRun {
@@ -63,10 +63,10 @@ export function tasksOf(view: FullScenarioView): PointTask[] {
     // Faults that change the members differ in what happens to the removed node, and the points are on another one.
     const membership = ofSystem.find(({ purpose }) => purpose === 'membership');
     const faults = ofSystem.filter((fault) => fault.purpose !== 'membership' || (failsOver && fault === membership));
-    const installation = task(INSTALLATION, (context, willHold) => prepareInstallation(service, willHold, context));
+    const installation = task(INSTALLATION, (context, meetsCompaction) => prepareInstallation(service, meetsCompaction, context));
     return [
       ...(failsOver ? [task(ELECTION, (context) => prepareElection(service, context))] : []),
-      ...(failsOver && canInstall(view) ? [{ ...installation, holdsFirst: compactionsOf(view).length > 0 }] : []),
+      ...(failsOver && canInstall(view) ? [{ ...installation, canMeetCompaction: compactionsOf(view).length > 0 }] : []),
       ...faults.map((fault) => ({ ...task(fault.name, (context) => prepareFault(fault, service, context)), isUnderLoad: true as const })),
       startOf(service),
     ];
@@ -142,12 +142,12 @@ function* prepareElection(service: ServiceView, context: FullScenarioContext): S
   };
 }
 
-/** A compaction may go on in the background long after its answer. So before a hold, the node begins one for the snapshot to meet. */
-function* prepareInstallation(service: ServiceView, willHold: boolean, context: FullScenarioContext): ScenarioSteps<TaskRun> {
+/** A compaction may go on in the background long after its answer, so the node begins it before it falls behind. */
+function* prepareInstallation(service: ServiceView, meetsCompaction: boolean, context: FullScenarioContext): ScenarioSteps<TaskRun> {
   const { activity, replicas } = context.view;
   const cluster = yield* context.cluster(service);
   const node = cluster.oneOf(cluster.without([cluster.leader()]));
-  if (willHold) yield* beginCompactions(node, context);
+  if (meetsCompaction) yield* beginCompactions(node, context);
   const { cut, snapshotCount } = yield* leaveBehind(node, cluster, context, new Situation(context, cluster));
   const sender = cluster.leader();
   return {

@@ -60,6 +60,29 @@ describe.skipIf(possible !== true)('file-points', () => {
     expect(rulesOf(verdict)).toContain('no-convergence');
   });
 
+  it('lets a compaction meet a snapshot first, without a further task that could repair the node', async () => {
+    const module = project.write(
+      'compacting.mjs',
+      `import { raft } from '${new URL('../../../dist/nodes/raft/system.js', import.meta.url).href}';
+      const { snapshot, 'log-compaction': dropLog, 'member-replacement': replacement } = raft.faults;
+      const faults = { cleanup: { ...snapshot, purpose: 'compaction' }, 'drop-log': dropLog, replacement };
+      export default { ...raft, name: 'compacting', faults };`,
+    );
+    const [verdict] = await project.run('--system', module, '--nodes', '3', '--scenario', 'file-points', '--time-limit', '90s');
+    expect(verdict?.outcome).toBe('pass');
+    const { points, spans = [] } = verdict?.scenarios?.find(({ place }) => place === 'the installation of a snapshot') ?? {};
+    expect(points?.tried[0]).toMatch(/^hold at .* during a compaction$/);
+    // The first attempt only notes the points.
+    const { fromMs = 0, toMs = 0 } = spans[1] ?? {};
+    const faults = verdict?.faults.filter(({ beganAtMs = -1 }) => fromMs <= beganAtMs && beganAtMs < toMs) ?? [];
+    const [compaction] = faults;
+    const [hold, ...later] = faults.slice(faults.findIndex(({ kind }) => kind === 'slow-disk'));
+    expect([compaction?.kind, hold?.kind]).toEqual(['cleanup', 'slow-disk']);
+    expect(compaction?.target).toEqual(hold?.target);
+    expect(later.map(({ kind }) => kind)).toEqual(['kill']);
+    expect(later[0]?.target).not.toEqual(hold?.target);
+  });
+
   it('does not blame a store that hangs only on the disks which a search has chosen for it', async () => {
     const suite = writeTaskStore(project.folder, 'hangs-on-fuse');
     const { all, exitCode } = await project.faultline('run', suite, '--explore', 'deep', '--seed', '2');
