@@ -10,6 +10,7 @@ const jobs = {
 };
 const withJobs = (more: object) => ({ ...least, workloads: [{ ...jobs, ...more }] });
 const withCommand = (name: string, more: object) => ({ ...least, commands: { [name]: { description: 'x', ...more } } });
+const withFault = (more: object) => ({ ...least, faults: { save: { description: 'x', begin: { method: 'POST', path: '/' }, ...more } } });
 const least = { name: 'mine', launch: () => ({ file: 'x', args: [] }), client: () => ({}) };
 
 describe('checkDefinition', () => {
@@ -38,6 +39,8 @@ describe('checkDefinition', () => {
       'commands: expected one name or several with a blank between them',
     ],
     ['an option that every command has', withCommand('stop', { run() {}, options: { '--nodes': '' } }), 'commands.stop.options: expected '],
+    ['a fault of an unknown edition', withFault({ purpose: 'snapshot', since: 3 }), 'faults.save.since: expected the edition 2, got 3'],
+    ['an edition for a fault of no scenario', withFault({ since: 2 }), 'faults.save.since: expected nothing, unless the purpose is'],
     ['bugs without names', { ...least, variants: ['stale'] }, 'variants: expected a list of { name,'],
     ['plans without faults', { ...least, plans: { cut: { description: 'x' } } }, 'plans: '],
     [
