@@ -268,16 +268,6 @@ export const bugs: readonly Bug[] = [
     options: ['--nodes', '3'],
     buggy: { from: 'conda-forge', version: '3.4.7' },
   },
-  {
-    name: 'etcd-snapshot-rename',
-    chosen: 'known beforehand',
-    report: 'https://github.com/etcd-io/etcd/issues/22498',
-    summary: 'a power cut undoes the rename of a received snapshot, and the member never starts again',
-    symptoms: [{ findings: failedStart, fault: 'power-cut', logged: /failed to recover v3 backend from snapshot/ }],
-    system: 'etcd',
-    options: ['--nodes', '3'],
-    buggy: { from: 'conda-forge', version: '3.4.9' },
-  },
 ];
 
 /** Whether the violation is a bug that no release has fixed. A control has such a bug too, so that is no false alarm. */

@@ -91,7 +91,8 @@ it.each([
 });
 
 it.each([
-  ['panic: failed to recover v3 backend from snapshot', true],
+  ['membership.(*RaftCluster).IsLocalMemberLearner(0xc000338000)', true],
+  ['panic: failed to recover v3 backend from snapshot', false],
   ['panic: state.commit 47 is out of range [39, 40]', false],
   ['panic: something else', false],
 ])('excuses a control of etcd that logs "%s" after a power cut: %s', (log, isExcused) => {

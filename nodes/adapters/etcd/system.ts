@@ -108,6 +108,8 @@ export const etcd: System = defineSystem({
   // The whole snapshot has arrived then, and is not yet stored.
   snapshotPattern: /"msg":"applying snapshot"/,
   readLog: ({ dataFolder }) => readWal(join(dataFolder, 'etcd', 'member', 'wal')),
+  // etcd replaces its database by a rename, and does not sync the directory. On ext4, XFS and btrfs, its later syncs store that rename.
+  fileSystem: 'ext4',
   checkers: ['raft-safety'],
   epochName: 'term',
   whoServes: majority,

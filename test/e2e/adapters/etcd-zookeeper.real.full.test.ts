@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it, type TestContext } from 'vitest';
 import { systems } from '../../../nodes/index.ts';
+import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { makeFolder } from '../support/test-cli.ts';
 import { runSystem } from './test-systems.ts';
 
@@ -58,6 +59,17 @@ it('etcd adds a learner while a voter is down', async ({ skip }) => {
   ];
   const { faults } = await passingRun('etcd', { nemesis: { schedule } }, skip);
   expect(faults).toMatchObject([{ state: 'in-force' }, { state: 'in-force' }]);
+});
+
+it('etcd keeps a defragmentation through a power cut, as on real file systems', async ({ skip }) => {
+  if (canUseNamespaces() !== true) skip();
+  const schedule = [0, 5, 10, 15, 20].flatMap((second) => [
+    { kind: 'defragmentation', target: 'n1', at: `${second + 1}s`, for: '10ms' },
+    { kind: 'power-cut', target: 'n1', at: `${second + 4}s`, for: '10ms' },
+  ]);
+  const suite = { world: 'namespaces', nodes: 1, rate: 200, timeLimit: '26s', nemesis: { schedule } };
+  const { faults } = await passingRun('etcd', suite, skip);
+  expect(faults?.filter(({ kind, state }) => kind === 'power-cut' && state === 'in-force')).toHaveLength(5);
 });
 
 /** Returns the faults of the run, and what n1 has logged since its last start. */
