@@ -42,6 +42,7 @@ import { overviewBlocks } from './overview.ts';
 import { type Colors, charsShown, colorsOf, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 import { scenarioLineFormat } from './scenarios.ts';
 import { allLines, type Block, block, fitScreen, gap, type Part } from './screen.ts';
+import { adviceOnOpenGoals } from './verdict.ts';
 import { commandBlocks, furtherStoryParts, relatedBlock, storyParts } from './violation.ts';
 
 /** Limits of the summary. A CI system shows the end of a job's log first, so it is short, whatever the outcome. */
@@ -192,6 +193,7 @@ function problemParts(problems: readonly Problem[], options: TerminalOptions): P
       ...storyParts(story, options, run.stories === undefined ? 'log' : 'message'),
       gap,
       relatedBlock(related, options),
+      block('notes', labeled('try', state === 'inconclusive' ? [...new Set([...problem.runs.keys()].flatMap(adviceOnOpenGoals))] : [])),
       // Those of a violation end the summary.
       ...(state === 'violation' ? [] : commandBlocks(run, options)),
     ];

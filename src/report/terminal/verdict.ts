@@ -178,7 +178,7 @@ function noteLines({ note = '', starvation }: RunVerdict): string[] {
 }
 
 /** What would let an inconclusive run meet its goals. */
-function adviceOnOpenGoals({ goals }: RunVerdict): string[] {
+export function adviceOnOpenGoals({ goals }: Pick<RunVerdict, 'goals'>): string[] {
   const advice = openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice));
   return [...new Set(advice)].map((line) => readable(line));
 }

@@ -13,8 +13,9 @@ const hang = { liveness: invalid({ rule: 'no-answer', message: '' }) };
 const finalRead: HistoryEvent = { index: 0, time: 39e9, process: 0, type: 'ok', f: 'read', value: null };
 
 /** A load of 10 s with an open goal, and then a wait of 30 s. */
-function judge(results: RunVerdict['results'], times: Partial<RunTimes>): RunVerdict {
+function judge(results: RunVerdict['results'], times: Partial<RunTimes>, scenarios?: RunVerdict['scenarios']): RunVerdict {
   return buildVerdict({
+    scenarios,
     plan: raftSmokePlan,
     startedAt: new Date(0),
     durationMs: 40_000,
@@ -45,6 +46,11 @@ it('excuses only the liveness findings of the starved part', () => {
   expect(rulesOf(judge(results, { cpuWaits: [seconds(10, 40)] }))).toEqual(['in-load', 'wrong']);
   const { checkers } = judge(results, { cpuWaits: [seconds(0, 40)] });
   expect(Object.values(checkers).map(({ verdict }) => verdict)).toEqual(['invalid', 'invalid', 'invalid']);
+});
+
+it('keeps the remedy of a scenario that the system cannot have', () => {
+  const scenario = { scenario: 'own', state: 'unavailable', detail: '', advice: 'Raise the rate', spans: [] } as const;
+  expect(judge({}, { stalls: [seconds(1, 9)] }, [scenario]).goals?.[0]?.advice).toBe('Raise the rate');
 });
 
 it('blames the machine for the open goals of a starved load', () => {

@@ -13,6 +13,7 @@ import {
   lagWithin,
   type Ms,
   openGoals,
+  type ScenarioResult,
   type Span,
   type Starvation,
   withoutOverlaps,
@@ -61,6 +62,7 @@ interface JudgedRun {
   readonly results: Readonly<Record<string, CheckerResult>>;
   readonly history: History;
   readonly goals?: readonly Goal[] | undefined;
+  readonly scenarios?: readonly ScenarioResult[] | undefined;
   readonly starvation?: Starvation | undefined;
 }
 
@@ -80,7 +82,9 @@ export function excuseStarvation<Run extends JudgedRun>(run: Run): Run {
   const withFindings = Object.entries(run.results).filter(([, { findings }]) => findings.length > 0);
   const counted = withoutExcused(Object.fromEntries(withFindings), reason, isExcused);
   const results = { ...run.results, ...counted };
-  const open = duringLoad === undefined ? [] : openGoals(run.goals);
+  // A scenario that the system cannot have would not run on an idle machine either.
+  const remedies = run.scenarios?.flatMap(({ state, advice }) => (state === 'unavailable' ? [advice] : [])) ?? [];
+  const open = duringLoad === undefined ? [] : openGoals(run.goals).filter(({ advice }) => !remedies.includes(advice));
   const goals = run.goals?.map((goal) => (open.includes(goal) ? { ...goal, advice: ADVICE } : goal));
   return { ...run, results, goals };
 }

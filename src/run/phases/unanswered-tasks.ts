@@ -4,7 +4,7 @@ import { formatDuration, formatSeconds } from '../../report/index.ts';
 
 const about: RuleExplanation = {
   anomaly: 'liveness violated',
-  title: "a healthy cluster never answered an operator's request",
+  title: "a healthy cluster did not answer an operator's request in time",
   why: 'A node may refuse a task or give it up, but it must say so once no fault is active and the cluster serves.',
 };
 
@@ -14,7 +14,7 @@ export function unansweredTaskFindings(faults: readonly FaultReport[]): Finding[
   const firsts = all.filter((each) => all.find(({ kind }) => kind === each.kind) === each);
   return firsts.map(({ id, kind, node, fromMs, calmFromMs, toMs }) => ({
     rule: 'task-unanswered',
-    title: `${node} never answered a request for ${kind}`,
+    title: `${node} did not answer a request for ${kind} within ${formatDuration(toMs - fromMs)}`,
     message:
       `${node} got a request for ${kind} at ${formatSeconds(fromMs)} (${id}), and had not answered ${formatDuration(toMs - fromMs)} later. ` +
       `In the last ${formatDuration(toMs - calmFromMs)} of that time, every node was up, no other fault was active, and writes were answered. ` +

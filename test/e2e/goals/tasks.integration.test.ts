@@ -45,6 +45,13 @@ describe('in simulation', () => {
   });
 });
 
+it('names the remedy of each scenario that could not run', async () => {
+  const args = ['--system', systems.replicas('none'), '--world', 'simulated', '--time-limit', '2s'];
+  const { code, stdout } = await runCli(systems.folder, 'run', ...args, '--scenario', 'overlapping-tasks,file-points');
+  expect(code).toBe(2);
+  expect(stdout).toMatch(/\n {2}try .*`mayOverlap.*\n.*`durable: true`/);
+});
+
 describe('a search on real processes', () => {
   async function firstPlans(edition: 1 | 2, count: number, system = 'etcd'): Promise<(Plan | undefined)[]> {
     const { more } = await planSimulated({ world: 'local', system, nodes: 3, budget: '10m', edition });
