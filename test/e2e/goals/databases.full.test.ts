@@ -176,9 +176,19 @@ it('a suite that names its faults keeps its scenarios, and says so', async () =>
 const budgetFlags = { bug: [], env: [], reporter: [], results: 'results', budget: '1m', nodes: 5 };
 const ofClusters = registry.filter(({ group }) => group === 'failover' || group === 'database');
 
-it('the second run of a budget on real processes has all scenarios', async () => {
-  const { more } = await planCampaign([], budgetFlags, {});
+const needOwnSeeds = ofClusters.filter(({ ownSeedMs }) => ownSeedMs !== undefined).map(({ scenario }) => scenario.name);
+
+it('in edition 1, the second run of a budget on real processes has all scenarios', async () => {
+  const { more } = await planCampaign([], { ...budgetFlags, edition: 1 }, {});
   expect(more?.next().value?.expansion.plan.aims?.databaseScenarios).toBe('all');
+});
+
+it('in edition 2, the run with all scenarios follows those that need a seed of their own', async () => {
+  const { more } = await planCampaign([], budgetFlags, {});
+  const drawn = Array.from({ length: needOwnSeeds.length + 1 }, () => more?.next().value?.expansion.plan.aims);
+  const [shared] = drawn.filter((aims) => !needOwnSeeds.includes(aims?.only?.name ?? ''));
+  expect(shared?.only).toBeUndefined();
+  expect(shared?.databaseScenarios).toBe('all');
 });
 
 it('in edition 1, the second run of a simulated budget has each scenario and each fault of the system', async () => {
@@ -216,7 +226,10 @@ it('in edition 2, the seeds of a simulated search attempt each scenario and each
   const verdicts = [...oneOfEach.values()].map((expansion) => simulateRun({ expansion, reproduce: () => '' }).verdict);
   expect(new Set(verdicts.map(({ outcome }) => outcome))).toEqual(new Set(['pass']));
   const attempted = verdicts.flatMap(({ scenarios = [] }) => scenarios.filter(({ spans }) => spans.length > 0));
-  expect(new Set(attempted.map(({ scenario }) => scenario))).toEqual(new Set(ofClusters.map(({ scenario }) => scenario.name)));
+  // Only a search on real processes gives these a seed.
+  expect(needOwnSeeds).toEqual(['overlapping-tasks', 'file-points']);
+  const wanted = ofClusters.map(({ scenario }) => scenario.name).filter((name) => !needOwnSeeds.includes(name));
+  expect(new Set(attempted.map(({ scenario }) => scenario))).toEqual(new Set(wanted));
   expect(verdicts.flatMap(({ faults }) => faults.map(({ kind }) => kind))).toEqual(
     expect.arrayContaining(Object.keys(drawn[0]?.system.catalog.faults ?? {})),
   );

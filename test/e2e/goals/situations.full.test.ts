@@ -27,7 +27,9 @@ function readLines(file: string) {
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
 }
 
-const withSituation = registry.flatMap(({ scenario }) => (scenario.situation === undefined ? [] : scenario.name));
+/** A simulated disk has no file operations to watch. ../faults/tasks.real.full.test.ts has the scenario that needs them. */
+const simulated = registry.filter(({ watchesFiles }) => watchesFiles !== true);
+const withSituation = simulated.flatMap(({ scenario }) => (scenario.situation === undefined ? [] : scenario.name));
 
 it.each(withSituation)('sees the situation of %s under the default load', async (name) => {
   const { code, result, stdout } = await runAlone(name);
