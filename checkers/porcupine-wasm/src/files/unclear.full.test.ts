@@ -143,6 +143,16 @@ test.each([
   expect(run(content(), 'register')).toEqual([code, expect.stringMatching(message)]);
 });
 
+test.each(['"?"', ':?', '#? 1', '#object[?]'])(
+  'a long %s is read by a process whose regular expressions V8 no longer optimizes',
+  (form) => {
+    const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+    const input = ednRead('').replace('""', form.replace('?', mebibytes(9)));
+    const { status, stderr } = spawnSync(process.execPath, ['--no-regexp-optimization', main, '-', '--model', 'register'], { input });
+    expect([status, String(stderr)]).toEqual([0, '']);
+  },
+);
+
 test.each(['process', 'type', 'f', 'key', 'value', 'index', 'node', 'error', 'seen', 'call', 'return'])(
   'a deeply nested %s is refused',
   (field) => {

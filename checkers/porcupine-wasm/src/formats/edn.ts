@@ -103,10 +103,9 @@ export class Edn {
     if (next === '{') return inOrder(this.sequence('}'));
     if (next === '"') return this.quoted().slice(1, -1);
     if (next === '<') return this.unreadable(start);
-    const word = /[^\s,"()[\]{};]+/y;
     word.lastIndex = this.at;
     const tag = word.exec(this.text)?.[0];
-    if (tag === undefined) throw this.expected("a tag or '{' after '#'");
+    if (!tag) throw this.expected("a tag or '{' after '#'");
     this.at += tag.length;
     if (tag === 'object') {
       this.space();
@@ -141,13 +140,13 @@ export class Edn {
 
   /** Class names and addresses are not EDN, so only brackets and strings are recognized. */
   private skipBrackets(): void {
-    const part = /[()[\]{}]|[^"()[\]{}]+/y;
+    const part = /[()[\]{}]|[^"()[\]{}]*/y;
     let depth = 0;
     do {
       while (this.text[this.at] === '"') this.quoted();
       part.lastIndex = this.at;
       const found = part.exec(this.text)?.[0];
-      if (found === undefined) throw this.expected("']'");
+      if (!found) throw this.expected("']'");
       if ('([{'.includes(found)) depth += 1;
       if (')]}'.includes(found)) depth -= 1;
       this.at += found.length;
@@ -198,10 +197,10 @@ export class Edn {
   }
 
   private token(): unknown {
-    const literal = /\\.[^\s,"()[\]{};]*|[^\s,"()[\]{};]+/y;
+    const literal = /\\.[^\s,"()[\]{};]*|[^\s,"()[\]{};]*/y;
     literal.lastIndex = this.at;
     const found = literal.exec(this.text)?.[0];
-    if (found === undefined) throw this.expected('a value');
+    if (!found) throw this.expected('a value');
     const value = readToken(found);
     if (value === undefined && /^[-+]?0\d/.test(found))
       throw this.expected('a number without a leading zero, which is octal in Clojure only');
@@ -424,7 +423,7 @@ export class EdnForms implements Splitter {
     const isWithin = this.within === 'string' || (this.within === 'code' && (isBetween || this.depth > (this.base ?? 0)));
     if (!isWithin) return false;
     plain.lastIndex = this.at;
-    if (!plain.test(this.text)) return false;
+    if (!plain.test(this.text) || plain.lastIndex === this.at) return false;
     this.column += plain.lastIndex - this.at;
     this.at = plain.lastIndex;
     return true;
@@ -538,9 +537,11 @@ export class EdnForms implements Splitter {
   }
 }
 
-const spaces = / +/y;
-const plainInString = /[^"\\\n]+/y;
-const plainInForm = /[^"\\\n;#<()[\]{}]+/y;
+// A process with many regular expressions gets no optimized ones from V8, and there `x+` overflows the stack on a long run. `x*` does not.
+const spaces = / */y;
+const plainInString = /[^"\\\n]*/y;
+const plainInForm = /[^"\\\n;#<()[\]{}]*/y;
+const word = /[^\s,"()[\]{};]*/y;
 const closingOf: Readonly<Record<string, string>> = { '{': '}', '[': ']', '(': ')' };
 
 function isClosing(character: string): boolean {
