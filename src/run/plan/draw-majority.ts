@@ -1,5 +1,6 @@
 /** Whether a plan has a majority phase, in which a majority must serve, and for how long. */
 import { hasGroup } from '../../agenda/index.ts';
+import { attachedCapabilities } from '../../cluster/attached/index.ts';
 import {
   declaresWhoServes,
   hasDefault,
@@ -44,7 +45,11 @@ export function withJudgedWaits(plan: Plan, system: ResolvedSystem, statedMs: Ms
 export function withMajorityPhase({ core: _, ...plan }: Plan, system: ResolvedSystem): Plan {
   // The majority is probed with a read, and a query that fails is never a violation.
   if (plan.workload.invariants !== undefined || isOfAnotherScenario(plan)) return { ...plan, phases: { ...plan.phases, coreMs: 0 } };
-  return plan.phases.coreMs === 0 ? plan : { ...plan, core: drawMajority(plan.seed, plan.system, plan.faults, system) };
+  if (plan.phases.coreMs === 0) return plan;
+  const core = drawMajority(plan.seed, plan.system, plan.faults, system);
+  // The scenario stops nodes in a way that the cluster allows, but a cut has no substitute.
+  const canCut = system.attachment === undefined || attachedCapabilities(system.attachment).can('partition') === true;
+  return { ...plan, core: canCut ? core : { ...core, cuts: [] } };
 }
 
 /** The majority phase is a scenario, so a run of any other one has none. */
