@@ -102,8 +102,9 @@ function compactionsOf(view: FullScenarioView): SystemFaultView[] {
   return systemTasks(view).filter(({ purpose, isTask }) => purpose === 'compaction' && isTask);
 }
 
+/** A status counts snapshots from the start, but a trace says nothing of them before the first one is installed. */
 function canInstall(view: FullScenarioView): boolean {
-  return unlessSnapshotsArrive(view) === undefined && view.reportsSnapshots();
+  return unlessSnapshotsArrive(view) === undefined && (view.reportsSnapshots() || view.plan.system.traced === true);
 }
 
 /**

@@ -83,6 +83,16 @@ describe.skipIf(possible !== true)('file-points', () => {
     expect(later[0]?.target).not.toEqual(hold?.target);
   });
 
+  it('has the installation of a snapshot before a trace has shown one', async () => {
+    const module = project.write(
+      'dropping.mjs',
+      `import { raft } from '${new URL('../../../dist/nodes/raft/system.js', import.meta.url).href}';
+      export default { ...raft, name: 'dropping', faults: { 'drop-log': raft.faults['log-compaction'] } };`,
+    );
+    const [verdict] = await project.run('--system', module, '--nodes', '3', '--scenario', 'file-points', '--time-limit', '1s');
+    expect(verdict?.scenarios?.map(({ place }) => place)).toContain('the installation of a snapshot');
+  });
+
   it('does not blame a store that hangs only on the disks which a search has chosen for it', async () => {
     const suite = writeTaskStore(project.folder, 'hangs-on-fuse');
     const { all, exitCode } = await project.faultline('run', suite, '--explore', 'deep', '--seed', '2');
