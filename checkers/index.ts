@@ -13,8 +13,9 @@ import { mutualExclusion } from './mutual-exclusion/index.ts';
 import { performance } from './performance/index.ts';
 import { raftSafety } from './raft-safety/index.ts';
 import { rangeOwnership } from './range-ownership/index.ts';
+import { withNoteOnStaleReads } from './stale-reads.ts';
 import { statistics } from './statistics/index.ts';
-import { bank, listAppend, rwRegister } from './transactions/index.ts';
+import { bank, causalConsistency, listAppend, rwRegister, sequentialConsistency } from './transactions/index.ts';
 
 /** For `faultline check FILE --model NAME`, which checks a history file without a run. */
 export {
@@ -31,11 +32,13 @@ export {
   textOf,
 } from './linearizability/index.ts';
 export { checkHistoryFile, checkRecords, fileModelNames, type HistoryCheck, type HistoryFileOptions } from './recorded-histories.ts';
-export { strongestLevels } from './transactions/index.ts';
+export { keyModels, strongestLevels } from './transactions/index.ts';
 
 export const checkers: ReadonlyMap<string, Checker> = new Map(
   [
-    linearizability,
+    withNoteOnStaleReads(linearizability),
+    sequentialConsistency,
+    causalConsistency,
     raftSafety,
     rangeOwnership,
     agreement,

@@ -1,14 +1,17 @@
 /** Checks a history without a run, with the checker that its model needs: that of linearizability, of transactions, or a weaker one. */
 import { type ParsedEvent, ParseError, type RecordedHistory } from 'porcupine-wasm';
 import { OutOfMemory, withMemoryLimit } from 'porcupine-wasm/files';
-import { badInput, type HistoryReading, roundMs } from '../src/core/index.ts';
+import { badInput, type HistoryReading, parseAnyLevel, roundMs } from '../src/core/index.ts';
 import { type CheckedOperations, eventualChecker, eventualModels } from './eventual/index.ts';
 import * as objects from './linearizability/index.ts';
 import { checkSource, type HistoryChecker, type HistoryOptions, type Source } from './recorded/index.ts';
 import {
+  type CheckedKeys,
   type CheckedTransactions,
   type Isolation,
   isListOfBalances,
+  keyChecker,
+  keyModels,
   noReadAfterTransfer,
   noTransferSucceeded,
   transactionChecker,
@@ -57,15 +60,26 @@ export function checkRecords(source: Source, model: string | objects.Model, opti
 }
 
 function chooseHistoryChecker(given: string | objects.Model, options: HistoryFileOptions): HistoryChecker<HistoryCheck> {
-  if (typeof given === 'object') return objects.objectChecker(given, options);
+  if (typeof given === 'object') return objectsAtLevel(given, options);
   if (!fileModelNames.includes(given))
     throw badInput('unknown-model', `expected a model out of ${fileModelNames.join(', ')}, got '${given}'`);
   if (eventualModels.includes(given)) return converted(eventualChecker(given, options), (checked) => ({ ...checked, partitions: [] }));
   const model = transactionModels.find((name) => name === given);
-  if (model === undefined) return objects.objectChecker(given, options);
+  if (model === undefined) return objectsAtLevel(given, options);
   const { consistency, allowNegativeBalances, init = [] } = options;
   const mayBeLinearizable = model === 'bank' && consistency === undefined && allowNegativeBalances !== true && Array.isArray(init);
   return mayBeLinearizable ? bankByShape(options) : converted(transactionChecker({ ...options, model }), asHistoryCheck);
+}
+
+/** Another level stays an option that the checker has no use for. */
+function objectsAtLevel(given: string | objects.Model, options: HistoryFileOptions): HistoryChecker<HistoryCheck> {
+  const checker = objects.objectChecker(given, options);
+  const level = options.consistency === undefined ? undefined : parseAnyLevel(options.consistency, 'consistency');
+  if (level === 'linearizable') return { ...checker, uses: [...checker.uses, 'consistency'] };
+  const hasKeys = typeof given === 'string' && keyModels.includes(given);
+  return hasKeys && (level === 'causal' || level === 'sequential')
+    ? converted(keyChecker(checker, level, options), asHistoryCheck)
+    : checker;
 }
 
 function converted<Result>(checker: HistoryChecker<Result>, convert: (result: Result) => HistoryCheck): HistoryChecker<HistoryCheck> {
@@ -79,8 +93,8 @@ function converted<Result>(checker: HistoryChecker<Result>, convert: (result: Re
   };
 }
 
-/** Transactions span keys, so there are no partitions. */
-function asHistoryCheck({ minimum, ...checked }: CheckedTransactions): HistoryCheck {
+/** Transactions span keys, and so do the weaker levels of keys, so there are no partitions. */
+function asHistoryCheck({ minimum, ...checked }: CheckedTransactions | CheckedKeys): HistoryCheck {
   if (minimum === undefined) return { ...checked, partitions: [] };
   const operations = minimum.operations.map((operation) => ({ ...operation, weakened: 'none' as const, retold: true }));
   return { ...checked, partitions: [], minimum: { ...minimum, key: '', forgotten: [], operations } };

@@ -98,11 +98,12 @@ const withoutCas = [...locks, 'set', 'counter', 'queue', 'stack', 'priority-queu
 export function objectChecker(
   given: string | Model,
   options: HistoryCheckOptions,
-): HistoryChecker<HistoryCheck> & { readonly init: unknown } {
+): HistoryChecker<HistoryCheck> & { readonly init: unknown; readonly model: Model } {
   const model = configuredModel(given, options);
   const name = typeof given === 'string' ? given : '';
   return {
     name: model.name,
+    model,
     init: locks.includes(name) ? null : model.init,
     uses: ['init', ...(locks.includes(name) ? [] : (['nil'] as const)), ...(withoutCas.includes(name) ? [] : (['failedCas'] as const))],
     vocabulary: objectVocabulary(model, name),

@@ -31,7 +31,10 @@ export interface HistoryOptions extends Pick<QueuePromises, 'unansweredDequeue'>
 
 /** The options that only some models have, each with its flag and with what it is for. */
 const modelOptions = {
-  consistency: ['consistency', 'a consistency level needs the model list-append, rw-register, long-fork or bank'],
+  consistency: [
+    'consistency',
+    'causal and sequential need the model register, cas-register or kv, and a level of transactions list-append, rw-register, long-fork or bank',
+  ],
   acceptUndecided: ['accept-undecided', 'it is for list-append, rw-register and long-fork'],
   allowNegativeBalances: ['allow-negative-balances', 'only the model bank has balances that may be negative'],
   unansweredDequeue: ['unanswered-dequeue', 'it is for total-queue and at-least-once-queue'],

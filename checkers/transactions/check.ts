@@ -64,22 +64,25 @@ export interface Inference extends Dependencies, Explaining {
   readonly undecided: readonly ConsistencyLevel[];
 }
 
-const BUDGET_MS = 60_000;
+export const BUDGET_MS = 60_000;
 /** For each check of a proof by itself. It is counted in steps. */
 const PROOF_MS = 100;
 const MEMORY_BYTES = 2 ** 30;
 /** Converts a time budget to steps, for results that must not depend on time. */
-const STEPS_PER_MS = 50_000;
+export const STEPS_PER_MS = 50_000;
 
-/** `isDeterministic`: the budget counts steps, so that the result is the same on every machine. */
-export function infer(
-  history: TransactionHistory,
-  level: ConsistencyLevel,
-  options: SearchOptions = {},
-  isDeterministic = false,
-): Inference {
+interface Manner {
+  /** The budget counts steps, so that the result is the same on every machine. */
+  readonly isDeterministic?: boolean;
+  /** Nobody asks which other levels the history has. */
+  readonly skipsOtherLevels?: true;
+  readonly words?: Words;
+}
+
+export function infer(history: TransactionHistory, level: ConsistencyLevel, options: SearchOptions = {}, manner: Manner = {}): Inference {
+  const { isDeterministic = false, skipsOtherLevels = false, words = new Words(history) } = manner;
   const limits = limitsOf(options, isDeterministic);
-  const analysis = { history, words: new Words(history), anomalies: new Anomalies() };
+  const analysis = { history, words, anomalies: new Anomalies() };
   const reads = examineReads(analysis);
   const stepCount = history.steps.key.length;
   const graph = new Graph(history.size, 2 * stepCount + 4 * history.size);
@@ -102,7 +105,7 @@ export function infer(
   const memoryBytes = Math.min(limits.memoryBytes, freeMemoryBytes());
   const decisions: Decisions = new Decisions(dependencies, { ...limits, memoryBytes }, proven, checkVisibilityOnce);
   if (isSearched(level)) decisions.decide(level);
-  decisions.survey();
+  if (!skipsOtherLevels) decisions.survey();
   undecided = checkVisibilityOnce();
   const forbidden = withoutRepetitions(analysis.anomalies.sorted().filter((anomaly) => impliesAny(level, forbiddenBy(anomaly))));
   return { ...dependencies, registers, level, options, forbidden, decisions, undecided };
@@ -161,7 +164,9 @@ export function conclude(inference: Inference): TransactionCheck {
 /** The proof is one for the weakest level that the finding names, and so also for the promised one. */
 export function proofFor(inference: Inference, anomaly: Anomaly): Proof {
   const level = forbiddenBy(anomaly).find((each) => implies(inference.level, each)) ?? inference.level;
-  return completeProof(inference, anomaly, (part) => infer(part, level, { budgetMs: PROOF_MS }, true).forbidden.length > 0);
+  const isInvalid = (part: TransactionHistory): boolean =>
+    infer(part, level, { budgetMs: PROOF_MS }, { isDeterministic: true }).forbidden.length > 0;
+  return completeProof(inference, anomaly, isInvalid);
 }
 
 function describeGap(level: ConsistencyLevel, limit: Limit): string {

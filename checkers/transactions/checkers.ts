@@ -78,8 +78,9 @@ function buildTransactionChecker(model: TransactionModel, own: readonly Rule[]):
       return sessionOf(history, () => {
         const limits = { budgetMs: plan.limits.checkerBudgetMs, memoryBytes: plan.limits.checkerMemoryBytes };
         const level = plan.workload.consistency ?? defaultConsistency;
+        const isDeterministic = worldNamed(plan.world).deterministic;
         // The order is as long as the history, so a verdict does not store it.
-        const { commitOrder: _, ...checked } = conclude(infer(history, level, limits, worldNamed(plan.world).deterministic));
+        const { commitOrder: _, ...checked } = conclude(infer(history, level, limits, { isDeterministic }));
         const { verdict, reason, findings, counts } = checked;
         const evaluations = (rule: Rule): number =>
           rule === 'acknowledged-write-lost' && history.finalReadsFrom === NONE ? 0 : counts.committed;

@@ -6,7 +6,7 @@
  * children of its root.
  */
 import { words } from 'porcupine-wasm';
-import { isJsonObject, type Json } from '../../src/core/index.ts';
+import { addTo, isJsonObject, type Json } from '../../src/core/index.ts';
 import { Column, NONE, PairTable } from './columns.ts';
 
 export type TransactionModel = 'list-append' | 'rw-register';
@@ -22,6 +22,23 @@ export interface TransactionEvent {
   readonly index?: number;
   /** True for a transaction that reads the state after all faults have ended. */
   readonly final?: unknown;
+}
+
+/**
+ * Marks an `info` whose transaction is known to have committed, with these reads. Like any of unknown outcome, it may have done so at any
+ * later time. A symbol, because the events of a file may have any field.
+ */
+export const hasCommitted: unique symbol = Symbol('has committed');
+
+export interface MarkedEvent extends TransactionEvent {
+  readonly [hasCommitted]?: true;
+}
+
+/** A read whose answer fits several versions of its key, like a value that was written twice. It is no step, so only a search sees it. */
+export interface OpenRead {
+  readonly key: number;
+  /** Whether the answer fits the element. NONE stands for the initial state. */
+  fits(element: number): boolean;
 }
 
 /** The history breaks a rule of the workload, so no verdict can be inferred from it. */
@@ -96,6 +113,9 @@ export class TransactionHistory {
   finalReadsFrom: number = NONE;
   /** The transactions that a file marks as final reads. */
   readonly markedFinal: Set<number> = new Set();
+  readonly markedCommitted: Set<number> = new Set();
+  /** By transaction. They come before its writes. */
+  readonly openReads: Map<number, OpenRead[]> = new Map();
 
   private readonly codes = new Codes();
   private readonly keyOfCode = new Map<number, number>();
@@ -121,7 +141,8 @@ export class TransactionHistory {
   }
 
   /** Throws RuleError. After that the history must not be used. */
-  add({ process, type, f, value, final, index = this.eventCount }: TransactionEvent, line: number = NONE): void {
+  add(event: MarkedEvent, line: number = NONE): void {
+    const { process, type, f, value, final, index = this.eventCount } = event;
     this.eventCount += 1;
     if (typeof process !== 'number') {
       if (f === 'phase' && isJsonObject(value) && value['name'] === 'final-reads') this.finalReadsFrom = this.events.line.length;
@@ -133,6 +154,13 @@ export class TransactionHistory {
     const transaction = type === 'invoke' ? this.invoke(client, value) : this.complete(client, type, value);
     this.events.transaction.push(transaction);
     if (final && typeof final !== 'object' && words.true.test(String(final).trim())) this.markedFinal.add(transaction);
+    if (type !== 'info' || event[hasCommitted] !== true) return;
+    this.markedCommitted.add(transaction);
+    this.addAnswers(transaction, value);
+  }
+
+  addOpenRead(transaction: number, keyName: Json, fits: OpenRead['fits']): void {
+    addTo(this.openReads, transaction, { key: this.keyOf(keyName), fits });
   }
 
   valueOf(element: number): Json {

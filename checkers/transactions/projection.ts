@@ -2,7 +2,7 @@
 import type { Json } from '../../src/core/index.ts';
 import { NONE } from './columns.ts';
 import { stepAsJson } from './explain.ts';
-import { OK, OPEN, outcomes, type TransactionEvent, TransactionHistory } from './history.ts';
+import { hasCommitted, type MarkedEvent, OK, OPEN, outcomes, type TransactionEvent, TransactionHistory } from './history.ts';
 
 export interface MinimalEvent extends TransactionEvent {
   readonly f: string;
@@ -13,7 +13,7 @@ export interface MinimalEvent extends TransactionEvent {
 export interface Located {
   /** The position among the events of the original. */
   readonly position: number;
-  readonly event: MinimalEvent;
+  readonly event: MinimalEvent & MarkedEvent;
 }
 
 /** The events of the history with only these steps. */
@@ -39,6 +39,10 @@ export function project(history: TransactionHistory, kept: readonly number[]): L
     const outcome = transactions.outcome.get(transaction);
     const invocation = at(transactions.invocation.get(transaction), 'invoke', invoked);
     if (outcome === OPEN) return [invocation];
+    if (history.markedCommitted.has(transaction)) {
+      const { position, event } = at(transactions.completion.get(transaction), 'info', answered);
+      return [invocation, { position, event: { ...event, [hasCommitted]: true } }];
+    }
     return [
       invocation,
       at(transactions.completion.get(transaction), outcomes[outcome] as MinimalEvent['type'], outcome === OK ? answered : invoked),

@@ -58,6 +58,7 @@ function examineWrites(history: TransactionHistory): Omit<Reads, 'seen' | 'sourc
   const ownWrite = new Column(steps.key.length, NONE);
   const nextWrite = new Column(steps.key.length, NONE);
   const counts = { committed: 0, reads: 0, writes: 0 };
+  for (const transaction of history.markedCommitted) isCommitted[transaction] = 1;
   for (let step = 0; step < steps.key.length; step += 1) {
     const previous = steps.previous.get(step);
     if (previous !== NONE) ownWrite.set(step, steps.element.get(previous) === NONE ? ownWrite.get(previous) : previous);

@@ -7,7 +7,7 @@ import { excerpt, type TransactionHistory } from './history.ts';
 const ELEMENTS_SHOWN = 8;
 
 export class Words {
-  private readonly history: TransactionHistory;
+  protected readonly history: TransactionHistory;
 
   constructor(history: TransactionHistory) {
     this.history = history;
@@ -26,8 +26,7 @@ export class Words {
   }
 
   key(step: number): string {
-    const name = this.history.keyNames[this.history.steps.key.get(step)] ?? null;
-    return typeof name === 'string' && /^[a-z]/i.test(name) ? plain(name) : `key ${plain(name)}`;
+    return keyInWords(this.history.keyNames[this.history.steps.key.get(step)] ?? null);
   }
 
   element(element: number): string {
@@ -75,7 +74,11 @@ export class Words {
   }
 }
 
+export function keyInWords(name: Json): string {
+  return typeof name === 'string' && /^[a-z]/i.test(name) ? plain(name) : `key ${plain(name)}`;
+}
+
 /** Quotes are left out only where a text cannot be taken for anything else. */
-function plain(value: Json): string {
+export function plain(value: Json): string {
   return typeof value === 'string' && /^(?!(?:nil|null|true|false)$)[a-z][\w.-]{0,39}$/i.test(value) ? value : excerpt(value);
 }

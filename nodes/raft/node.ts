@@ -128,7 +128,7 @@ export class RaftNode implements ProtocolNode<Message> {
       case 'read':
         if (this.#draining) return this.#env.reply(id, errorResponse(503, 'temporarily-unavailable', 'the node is stopping'));
         if (call.stale) return this.#env.reply(id, { status: 200, body: { ...this.#valueOf(call.key), stale: true } });
-        return this.#reads.read(id, call.key);
+        return call.after === undefined ? this.#reads.read(id, call.key) : this.#reads.readAfter(id, call.key, call.after);
       case 'write':
         return this.#write(id, call.command);
     }

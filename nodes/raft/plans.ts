@@ -1,10 +1,31 @@
 import type { DirectedPlan, FaultStep } from '../../src/core/index.ts';
 
+const partitionedFollowers = {
+  nodeCount: 3,
+  workload: { keyCount: 3, operationsPerRotation: 200 },
+  phases: { safetyMs: 8000 },
+  faults: [
+    { id: 'f1', kind: 'partition', shape: 'isolate', target: 'follower', when: { atMs: 1500 }, forMs: 2000 },
+    { id: 'f2', kind: 'partition', shape: 'isolate', target: 'leader', when: { atMs: 4500 }, forMs: 2000 },
+  ],
+} as const;
+
 /**
- * Directed plans, by the name of the bug that each one finds: random faults rarely find it on real processes. The reference node passes all
- * of them. `--bug NAME` runs the plan of that name.
+ * Directed plans, most of them by the name of the bug that each one finds: random faults rarely find it on real processes. `--bug NAME` runs
+ * the plan of that name. The reference node passes all but the control `follower-reads-without-index`.
  */
 export const raftPlans: Readonly<Record<string, DirectedPlan>> = {
+  'follower-reads': {
+    ...partitionedFollowers,
+    description:
+      "Each node answers reads by itself, once it has applied the client's last index. That is sequential, and not linearizable.",
+    config: { reads: 'session' },
+  },
+  'follower-reads-without-index': {
+    ...partitionedFollowers,
+    description: 'The control: nodes answer reads at once, so clients miss their own writes.',
+    config: { reads: 'stale' },
+  },
   'stale-read': {
     description: 'The leader is partitioned twice, but some clients still reach it: its answers are stale.',
     workload: { keyCount: 2, operationsPerRotation: 40 },

@@ -11,6 +11,8 @@ interface LocalRead {
   readonly timer: EnvTimer;
   /** Known once the leader has confirmed it. */
   readIndex: number | undefined;
+  /** The index is the client's, and no leader has confirmed it. The trace has only linearizable reads. */
+  readonly isOfSession?: true;
 }
 
 /** A request for a read index that waits on the leader. It comes from this node or from a follower. */
@@ -65,6 +67,17 @@ export class Reads {
     this.#local.set(id, { request, key, id, timer, readIndex: undefined });
     if (role === 'leader') this.#askForIndex((readIndex) => this.#onIndex(id, readIndex));
     else if (leader !== null) this.#state.send(leader, { type: 'read-index', term: this.#state.term, id });
+  }
+
+  /** A sequentially consistent read (thesis 6.4): it may be stale, but not older than the last index that its client has seen. */
+  readAfter(request: RequestId, key: string, index: number): void {
+    const { env, appliedIndex, config } = this.#state;
+    if (index <= appliedIndex) return this.#answers.value(request, key);
+    if (this.#local.size >= MAX_PENDING_READS) return this.#answers.failed(request, 'temporarily-unavailable');
+    this.#count += 1;
+    const id = `session:${this.#count}`;
+    const timer = env.timer(config.electionTimeoutMs[1], () => this.#giveUp(id));
+    this.#local.set(id, { request, key, id, timer, readIndex: index, isOfSession: true });
   }
 
   cancelled(request: RequestId): void {
@@ -155,7 +168,8 @@ export class Reads {
     const { env, term, role, appliedIndex } = this.#state;
     const known = this.#local.get(read.id);
     if (known !== undefined) this.#forget(known);
-    env.trace('read', { term, role, key: read.key, readIndex: read.readIndex ?? null, appliedIndex, id: read.id === '' ? null : read.id });
+    const { key, readIndex = null, id } = read;
+    if (known?.isOfSession !== true) env.trace('read', { term, role, key, readIndex, appliedIndex, id: id === '' ? null : id });
     this.#answers.value(read.request, read.key);
   }
 

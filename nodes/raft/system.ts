@@ -16,9 +16,10 @@ import {
   type TraceEvent,
 } from '../../src/core/index.ts';
 import { configuredClockRules, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
-import { createKeyValueClient, keyValueWorkloads } from '../../src/state-machine/index.ts';
+import { keyValueWorkloads } from '../../src/state-machine/index.ts';
 import { defineSystem } from '../../src/system/index.ts';
 import { plantedBugs, raftNodeRules } from './bugs.ts';
+import { createRaftClient, wayOfReading } from './client.ts';
 import { raftCommands } from './commands.ts';
 import { configError, defaultRaftConfig, type RaftConfig } from './config.ts';
 import { raftFaults } from './faults.ts';
@@ -45,8 +46,9 @@ const described = defineSystem({
   plans: raftPlans,
   commands: raftCommands,
   faults: raftFaults,
-  config: defaultSettings,
-  client: createKeyValueClient,
+  config: { ...defaultSettings, reads: 'linearizable' },
+  client: createRaftClient,
+  keyConsistency: (settings) => (wayOfReading(settings) === 'linearizable' ? 'linearizable' : 'sequential'),
   otherWorkloads: keyValueWorkloads,
   access: nodeAccess,
   launch(launch) {

@@ -1,6 +1,7 @@
 /** The system of a run as the planner sees it, and the scenarios that its agenda lists. */
 import {
   type AgendaItem,
+  checkerOfKeyLevel,
   declaresWhoServes,
   editionOf,
   type LeftOutReason,
@@ -33,7 +34,8 @@ export function systemShapeOf({ system, plan, clusters }: Subject): SystemShape 
 export function runShapeOf(subject: Subject, hasFailovers: boolean, addedFaults: readonly string[]): RunShape {
   const { checkers, workload } = subject.plan;
   const hasPurposes = addedFaults.some((name) => subject.system.catalog.faults?.[name]?.purpose !== undefined);
-  const testsStore = hasPurposes || checkers.includes('linearizability') || workload.consistency !== undefined;
+  const checksKeys = Object.values(checkerOfKeyLevel).some((name) => checkers.includes(name));
+  const testsStore = hasPurposes || checksKeys || workload.consistency !== undefined;
   return { ...systemShapeOf(subject), edition: editionOf(subject.plan), hasFailovers, testsStore };
 }
 

@@ -22,7 +22,7 @@ export interface RecordedEvent {
   readonly error?: string;
   /** The value that a failed compare-and-swap found. */
   readonly seen?: Json;
-  /** Marks a transaction, or a read of a set, counter, queue or log, that shows the state after all faults have ended. */
+  /** Marks a transaction or a read that shows the state after all faults have ended. */
   readonly final?: boolean;
 }
 
@@ -30,7 +30,7 @@ export interface RecordedEvent {
 export interface CheckOptions {
   /** The model that the history should obey: `register`, `kv`, `queue`, `list-append` and others. */
   readonly model: string;
-  /** For transactions: the promised level, like `snapshot-isolation`. Default: `strict-serializable`. */
+  /** The promised level: for keys `sequential` or `causal`, and for transactions one like `snapshot-isolation`. Default: the strongest. */
   readonly consistency?: string;
   /** For transactions: a search for an order that ends at the budget passes, instead of being inconclusive. */
   readonly acceptUndecided?: boolean;

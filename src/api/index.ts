@@ -8,7 +8,7 @@
  * of the report and the command that repeats the run. So every test framework shows the reason when the assertion fails. A promise is
  * rejected with a `FaultlineError` only if nothing was tested: a wrong option, a suite with a mistake, a module that cannot be loaded.
  */
-import type { CampaignSummary, ConsistencyLevel, CrashKind, KnownFinding, WorldName } from '../core/index.ts';
+import type { CampaignSummary, ConsistencyLevel, CrashKind, KeyLevel, KnownFinding, WorldName } from '../core/index.ts';
 import { formatCrashSearch, formatRuns } from '../report/index.ts';
 import { runProgram } from './run-program.ts';
 
@@ -47,8 +47,8 @@ interface CommonOptions {
   /** The module that describes your system, like `./store.mjs`, or the name of a built-in system. */
   readonly system?: string;
   readonly workload?: string;
-  /** The level that transactions are checked against. Default: what the system promises. */
-  readonly consistency?: ConsistencyLevel;
+  /** The level that transactions or keys are checked against. Default: what the system promises. */
+  readonly consistency?: ConsistencyLevel | KeyLevel;
   /** Faults to draw from; an empty list means no faults. */
   readonly nemesis?: string | readonly string[];
   /** Names of scenarios, or `all`: one run for each, on a fresh cluster. `nemesis` then limits their kinds of fault. */

@@ -48,6 +48,7 @@ export class Scope {
       access: withOwnSettings(system.access),
       version: withOwnSettings(system.version),
       consistency: withOwnSettings(system.consistency),
+      keyConsistency: withOwnSettings(system.keyConsistency),
       queue: withOwnSettings(system.queue),
     });
     return { ...system, ...scoped };

@@ -160,7 +160,7 @@ export interface Finding {
   readonly states?: readonly FindingState[];
   /** What caused the violation. Absent if the record does not prove a cause: a fault that was merely active at that time is not one. */
   readonly cause?: FindingCause;
-  /** What the system says about it: see its `noteOn`. */
+  /** What the system says about it (see its `noteOn`), or else the checker. */
   readonly note?: string;
   /** Other data for the report: the order reached, the states, the logs side by side. */
   readonly evidence?: JsonObject;

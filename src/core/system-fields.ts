@@ -4,7 +4,7 @@
  */
 
 import type { Checker, Finding } from './checker.ts';
-import type { ConsistencyLevel } from './consistency.ts';
+import type { ConsistencyLevel, KeyLevel } from './consistency.ts';
 import type { ServiceFault } from './faults/description.ts';
 import type { Host, SimulatedLaunch } from './host.ts';
 import type { Json, JsonObject } from './json.ts';
@@ -230,6 +230,8 @@ export interface ServicePromises {
   timing?(settings: JsonObject): Timing;
   /** The level that its transactions promise. `--consistency` replaces it. Default: `strict-serializable`. */
   consistency?(settings: JsonObject): ConsistencyLevel;
+  /** The level that its single reads and writes promise, for `register` and `kv`. `--consistency` replaces it. Default: `linearizable`. */
+  keyConsistency?(settings: JsonObject): KeyLevel;
   /** What its queues promise, for the workload `total-queue`: `{ delivery, unansweredDequeue }`. */
   queue?(settings: JsonObject): QueuePromises;
 }

@@ -14,10 +14,13 @@ import {
   type History,
   type HistoryEvent,
   isJsonObject,
+  isKeyLevel,
   type JsonObject,
+  type KeyLevel,
   messageOf,
   nodesWithJobs,
   type Plan,
+  parseConsistency,
   type ResolvedSystem,
   type RunVerdict,
   type TraceItem,
@@ -33,6 +36,7 @@ import { openCheckers, withRules } from './checks/open-checkers.ts';
 import { judgeGoals } from './goals/goal.ts';
 import { runGoals } from './goals/run-goals.ts';
 import { isUnavailable } from './phases/majority-phase.ts';
+import { atNamedLevel } from './plan/key-level.ts';
 import {
   builtInSystems,
   checkersFor,
@@ -55,7 +59,7 @@ interface RecheckOptions {
   readonly checkers?: readonly string[];
   readonly budgetMs?: number;
   /** Used instead of the level that the system promised. */
-  readonly consistency?: ConsistencyLevel;
+  readonly consistency?: ConsistencyLevel | KeyLevel;
   /** The run's own system, if its module is loaded: the module's checkers then run again. Absent: their results from the run are kept. */
   readonly system?: ResolvedSystem;
 }
@@ -65,15 +69,21 @@ interface RecheckOptions {
  */
 export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdict {
   const reader = openRun(dir, parsePlan);
-  const { system, consistency } = options;
+  const { system } = options;
   const { workload } = reader.plan;
+  const level = options.consistency;
+  const isOfKeys = level !== undefined && isKeyLevel(level) && workload.consistency === undefined && options.checkers === undefined;
+  const consistency = level === undefined || isOfKeys ? undefined : parseConsistency(level, 'check: --consistency');
   if (consistency !== undefined && workload.consistency === undefined && options.checkers === undefined)
     throw badInput(
       'unused-option',
       `expected a run whose transactions are checked against a level, got one of the workload ${workload.name}`,
       { file: dir },
     );
-  const plan = { ...reader.plan, workload: { ...workload, ...defined({ consistency }) } };
+  const checkers = isOfKeys
+    ? atNamedLevel(reader.plan.checkers, level, { ...workload, ...recordedWorkload(reader.plan) })
+    : reader.plan.checkers;
+  const plan = { ...reader.plan, checkers, workload: { ...workload, ...defined({ consistency }) } };
   const names = options.checkers ?? plan.checkers;
   const earlier = reader.verdict();
   if (earlier !== undefined && hadNoCluster(earlier)) return { ...earlier, dir: reader.dir };

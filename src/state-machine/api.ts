@@ -22,8 +22,8 @@ export const SESSION_HEADER = 'faultline-session';
 export const SEQUENCE_HEADER = 'faultline-sequence';
 
 export type Call =
-  /** `stale`: the client is content with what the node itself has, however old. */
-  | { readonly kind: 'read'; readonly key: string; readonly stale: boolean }
+  /** `stale`: the client is content with what the node itself has, however old. `after`: once the node has applied this index. */
+  | { readonly kind: 'read'; readonly key: string; readonly stale: boolean; readonly after?: number }
   | { readonly kind: 'write'; readonly command: ClientCommand }
   | { readonly kind: 'bad'; readonly response: Response };
 
@@ -41,7 +41,7 @@ export interface LeaderClock {
 export function parseRequest(request: Request, clock?: LeaderClock): Call {
   const { method, path } = request;
   if (path === '/txn' || path === '/command' || path === '/renew') return parseWhole(request, clock);
-  const match = /^\/kv\/([^/?]+)(?:\/(cas|append|acquire|release)|(\?stale=true))?$/.exec(path);
+  const match = /^\/kv\/([^/?]+)(?:\/(cas|append|acquire|release)|(\?stale=true)|\?after=(\d{1,15}))?$/.exec(path);
   if (match === null)
     return bad(
       404,
@@ -52,8 +52,10 @@ export function parseRequest(request: Request, clock?: LeaderClock): Call {
   if (key === undefined) return bad(400, 'bad-request', `the key must be 1 to ${MAX_KEY_LENGTH} characters, percent-encoded`);
   const action = match[2];
   const stale = match[3] !== undefined;
-  if (action === undefined && method === 'GET') return { kind: 'read', key, stale };
-  if (stale) return bad(405, 'method-not-allowed', 'only GET can be stale');
+  const after = match[4] === undefined ? undefined : Number(match[4]);
+  if (action === undefined && method === 'GET')
+    return after === undefined ? { kind: 'read', key, stale } : { kind: 'read', key, stale, after };
+  if (stale || after !== undefined) return bad(405, 'method-not-allowed', 'only GET can be stale');
   const by = parseRequester(request.headers ?? {});
   if (by === undefined) return badRequester;
   if (action === undefined && method === 'DELETE') return { kind: 'write', command: { kind: 'delete', key, by } };

@@ -20,8 +20,14 @@ import { SEQUENCE_HEADER, SESSION_HEADER } from './api.ts';
 /** The workloads that the key-value store can serve besides `kv`. */
 export const keyValueWorkloads: readonly string[] = ['register', 'set', 'queue', 'counter', 'lock', 'fenced-lock', 'txn'];
 
+/** For a client that carries something from one answer to its next request. */
+interface Exchanges {
+  change(request: Request): Request;
+  note(response: Response): void;
+}
+
 /** A client thread of the key-value store: one connection to each node it talks to, one attempt at a time. */
-export function createKeyValueClient(context: Omit<ClientContext, 'config'> & Partial<ClientContext>): Client {
+export function createKeyValueClient(context: Omit<ClientContext, 'config'> & Partial<ClientContext>, exchanges?: Exchanges): Client {
   const connections = new Map<NodeId, Connection>();
   let attempts = 0;
   let current: NodeId | undefined;
@@ -40,9 +46,11 @@ export function createKeyValueClient(context: Omit<ClientContext, 'config'> & Pa
       attempts += 1;
       const attempt = attempts;
       current = node;
-      connectionTo(node).send(keyValueRequest(operation, identity), (reply) => {
+      const request = keyValueRequest(operation, identity);
+      connectionTo(node).send(exchanges?.change(request) ?? request, (reply) => {
         if (attempt !== attempts) return;
         current = undefined;
+        if (reply.ok) exchanges?.note(reply.response);
         done(reply.ok ? keyValueResult(operation, reply.response) : { type: 'error', error: reply.error });
       });
     },

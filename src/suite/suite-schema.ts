@@ -6,6 +6,7 @@ import {
   getOrInsert,
   isJsonObject,
   type JsonObject,
+  keyLevels,
   limitKeys,
   loadKeys,
   phaseKeys,
@@ -87,7 +88,9 @@ const knobs = {
       { error: 'expected the name of a workload, or { name, keys, operationsPerRotation, mix }' },
     )
     .describe('The operations that clients send'),
-  consistency: z.enum(consistencyLevels).describe('The level that transactions are checked against; default: what the system promises'),
+  consistency: z
+    .enum([...new Set([...consistencyLevels, ...keyLevels])])
+    .describe('The level that transactions or keys are checked against; default: what the system promises'),
   ...suiteShape(loadKeys),
   ...suiteShape(phaseKeys),
   nemesis: nemesisSchema([]),

@@ -8,6 +8,7 @@ import type {
   GateLimits,
   gateKeys,
   JsonObject,
+  KeyLevel,
   KnownFinding,
   LimitsPlan,
   LoadPlan,
@@ -54,7 +55,7 @@ export interface SuiteEntry {
   readonly system: EntrySystem;
   readonly workload: EntryWorkload;
   /** Default: the level that the system promises. */
-  readonly consistency?: ConsistencyLevel;
+  readonly consistency?: ConsistencyLevel | KeyLevel;
   readonly load: Partial<LoadPlan>;
   readonly phases: Partial<PhasesPlan>;
   readonly nemesis: SuiteNemesis;
@@ -226,7 +227,7 @@ export interface FileKnobs extends WrittenKeys<typeof loadKeys>, WrittenKeys<typ
   readonly args?: readonly string[];
   readonly bug?: string | readonly string[];
   readonly workload?: string | FileWorkload;
-  readonly consistency?: ConsistencyLevel;
+  readonly consistency?: ConsistencyLevel | KeyLevel;
   readonly nemesis?: 'none' | FileNemesis;
   readonly traces?: 'on' | 'retain-on-failure';
   readonly checkers?: readonly string[];

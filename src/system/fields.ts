@@ -11,6 +11,7 @@ import {
   type FieldGroups,
   isAssertionName,
   type JsonObject,
+  keyLevels,
   mapValues,
   type Request,
   type ServiceFault,
@@ -247,6 +248,7 @@ export const fieldGroups: Table = {
     tolerates: promising(1, trueOrFalse, true),
     timing: promising(0, answers.timing, defaultTiming),
     consistency: promising(0, is.oneOf(consistencyLevels)),
+    keyConsistency: promising(0, is.oneOf(keyLevels)),
     queue: promising(0, answers.queue),
   },
   observation: {

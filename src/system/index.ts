@@ -41,6 +41,7 @@ export type {
   InjectedFault,
   Json,
   JsonObject,
+  KeyLevel,
   KindGoal,
   LaunchCommand,
   LinkView,

@@ -35,6 +35,7 @@ export interface ReadsSettings<Config> {
   access?(settings: Settings<Config>): Core.Access | undefined;
   version?(settings: Settings<Config>): Core.ProgramCommand;
   consistency?(settings: Settings<Config>): Core.ConsistencyLevel;
+  keyConsistency?(settings: Settings<Config>): Core.KeyLevel;
   queue?(settings: Settings<Config>): Core.QueuePromises;
   timing?(settings: Settings<Config>): Core.Timing;
   tolerates?(kind: string, settings: Settings<Config>): boolean;

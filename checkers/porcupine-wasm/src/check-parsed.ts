@@ -14,7 +14,7 @@ import { fileModels, isBuiltIn } from './models/index.ts';
 import { withSeparateRegisters } from './models/multi-register.ts';
 import { withInit } from './models/operation.ts';
 import { checkReadings } from './readings.ts';
-import { checkRecorded, firstLateNil, handlesNil, type NilReads, nilReadsOf, nilReadsWarning } from './recorded.ts';
+import { checkRecorded, type Decide, firstLateNil, handlesNil, type NilReads, nilReadsOf, nilReadsWarning } from './recorded.ts';
 
 export interface ParsedCheckOptions extends CheckOptions {
   /** The initial value, if the user gave one. The model has it already. */
@@ -45,13 +45,23 @@ const defaultTimeMs = 60_000;
 
 /** All readings share the time budget. Throws ParseError for a history that does not fit the model. */
 export function checkParsed(given: Model, parsed: RecordedHistory, options: ParsedCheckOptions = {}): ParsedCheck<Located> {
+  return decideParsed(given, parsed, options, undefined);
+}
+
+/** The same rules of reading, for any property that `decide` checks. */
+export function decideParsed(
+  given: Model,
+  parsed: RecordedHistory,
+  options: ParsedCheckOptions,
+  decide: Decide | undefined,
+): ParsedCheck<Located> {
   const { init, nil, timeMs = defaultTimeMs, ...budgets } = options;
   const model = modelFor(given, parsed, init);
   let spentMs = 0;
   let check: Check = ({ events, lines }) => {
     const started = performance.now();
     try {
-      const rules = { ...budgets, timeMs: Math.max(0, timeMs - spentMs), nil: nilReadsOf(init, nil) };
+      const rules = { ...budgets, timeMs: Math.max(0, timeMs - spentMs), nil: nilReadsOf(init, nil), decide };
       const { history, ...checked } = checkRecorded(model, events, rules);
       spentMs += Math.round(performance.now() - started);
       return { ...checked, events: history, lines };

@@ -27,8 +27,12 @@ interface WithoutNilReads<History> {
   readonly ignored: readonly number[];
 }
 
+/** Replaces the check of linearizability for a history of events. */
+export type Decide = (model: Model, history: readonly HistoryEvent[], budgets: CheckOptions) => CheckResult;
+
 interface RecordedOptions extends CheckOptions {
   readonly nil?: NilReads | undefined;
+  readonly decide?: Decide | undefined;
 }
 
 export interface RecordedCheck<History> extends WithoutNilReads<History> {
@@ -48,11 +52,12 @@ export function checkRecorded(model: Model, recorded: Columns, options: Recorded
 export function checkRecorded(
   model: Model,
   recorded: readonly HistoryEvent[] | Columns,
-  { nil = 'value', ...budgets }: RecordedOptions,
+  { nil = 'value', decide, ...budgets }: RecordedOptions,
 ): RecordedCheck<readonly HistoryEvent[] | Columns> | undefined {
   const without = nil === 'value' ? { history: recorded, ignored: [] } : withoutNilReads(model, recorded);
   if (without === undefined) return undefined;
-  const result = check(model, without.history, budgets);
+  const { history } = without;
+  const result = decide === undefined || isColumns(history) ? check(model, history, budgets) : decide(model, history, budgets);
   // A history without a success always has an order, which must not count as a proof.
   const reason = result.verdict === 'valid' ? (whyNothingProven(recorded) ?? whyNothingObserved(model, without)) : undefined;
   return { ...without, result: reason === undefined ? result : { ...result, verdict: 'unknown', reason } };

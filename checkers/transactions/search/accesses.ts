@@ -5,8 +5,9 @@
  *
  * Transactions, keys, reads and versions have numbers of their own here. A write has the number of its version.
  */
+import { addTo } from '../../../src/core/index.ts';
 import { Column, NONE } from '../columns.ts';
-import { OK, type TransactionHistory } from '../history.ts';
+import { OK, type OpenRead, type TransactionHistory } from '../history.ts';
 import type { ListOrder } from '../list-order.ts';
 import type { Reads } from '../reads.ts';
 
@@ -68,16 +69,19 @@ export class Accesses {
   readonly writes: Readonly<Record<'first' | 'owner' | 'step', Column>> = { first: new Column(), owner: new Column(), step: new Column() };
   /** After the written versions come the initial ones, one for each key. */
   readonly versions: Readonly<Record<'key' | 'firstRead', Column>> = { key: new Column(), firstRead: new Column() };
+  /** By transaction. A part of a history has none, because it may lack the write that one of them saw. */
+  readonly openReads: Map<number, OpenRead[]> = new Map();
   readonly keyCount: number;
 
-  constructor(observed: Observed, transactions: readonly number[]) {
+  constructor(observed: Observed, transactions: readonly number[], isWhole = false) {
     this.observed = observed;
     this.transactions = transactions;
     const { history } = observed;
     const isSmall = transactions.length * 16 < history.size;
     const keys = numbering(isSmall ? undefined : history.roots.length);
     const versionOfStep = numbering(isSmall ? undefined : history.steps.key.length);
-    this.keyCount = this.addWrites(keys, versionOfStep);
+    const writtenKeyCount = this.addWrites(keys, versionOfStep);
+    this.keyCount = isWhole && history.openReads.size > 0 ? this.addOpenReads(keys, writtenKeyCount) : writtenKeyCount;
     for (let key = 0; key < this.keyCount; key += 1) this.versions.key.push(key);
     for (let version = 0; version < this.versions.key.length; version += 1) this.versions.firstRead.push(NONE);
     this.addReads(keys, versionOfStep);
@@ -99,6 +103,11 @@ export class Accesses {
   /** NONE for an initial version. */
   writerOf(version: number): number {
     return version < this.writes.owner.length ? this.writes.owner.get(version) : NONE;
+  }
+
+  /** NONE for an initial version. */
+  elementOf(version: number): number {
+    return version < this.writes.owner.length ? this.observed.history.steps.element.get(this.writes.step.get(version)) : NONE;
   }
 
   /** For a list: the place of the write among those that reads show, from 1. Otherwise, and if no read shows it, 0. */
@@ -140,6 +149,18 @@ export class Accesses {
       }
     }
     writes.first.push(writes.owner.length);
+    return keyCount;
+  }
+
+  /** Returns the number of keys, with those that nobody wrote. */
+  private addOpenReads(keys: Numbering, writtenKeyCount: number): number {
+    let keyCount = writtenKeyCount;
+    for (const [owner, transaction] of this.transactions.entries()) {
+      for (const { key, fits } of this.observed.history.openReads.get(transaction) ?? []) {
+        if (keys.get(key) === NONE) keys.set(key, keyCount++);
+        addTo(this.openReads, owner, { key: keys.get(key), fits });
+      }
+    }
     return keyCount;
   }
 

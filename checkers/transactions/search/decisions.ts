@@ -64,11 +64,14 @@ export class Decisions {
   limit: Limit | undefined;
   /** The transactions in an order of commits that was found for the promised level, or for a stronger one. */
   commitOrder: number[] | undefined;
+  /** By level: transactions that have no order at that level, but only because of their open reads. No anomaly shows that. */
+  readonly blocked: Map<ConsistencyLevel, readonly number[]> = new Map();
+  /** The steps of all searches. */
+  spent = 0;
   private readonly analysis: Analysis & Observed;
   private readonly limits: Limits;
   private readonly proven: ConsistencyLevel[];
   private readonly beforeExplaining: () => void;
-  private spent = 0;
   private all: Accesses | undefined;
   /** The place of each transaction in `all`. */
   private ranks = new Int32Array(0);
@@ -88,7 +91,7 @@ export class Decisions {
     return this.proven.some((each) => implies(each, level));
   }
 
-  /** Ends when the level is proven, an anomaly refutes it, or `limit` is set. */
+  /** Ends when the level is proven, an anomaly refutes it, it is `blocked`, or `limit` is set. */
   decide(promised: ConsistencyLevel): void {
     const tooLarge = new Set<ConsistencyLevel>();
     for (let thoroughness = 1; this.isOpen(promised) && this.limit === undefined; thoroughness *= SHARE_GROWTH) {
@@ -137,7 +140,8 @@ export class Decisions {
   }
 
   private isOpen(level: ConsistencyLevel): boolean {
-    return !this.isProven(level) && !this.analysis.anomalies.refutes(level);
+    const isBlocked = [...this.blocked.keys()].some((weaker) => implies(level, weaker));
+    return !this.isProven(level) && !this.analysis.anomalies.refutes(level) && !isBlocked;
   }
 
   private accesses(): Accesses {
@@ -146,13 +150,14 @@ export class Decisions {
     this.isConcatenated = isConcatenated;
     this.ranks = new Int32Array(this.analysis.history.size);
     for (let rank = 0; rank < likely.length; rank += 1) this.ranks[likely[rank] as number] = rank;
-    this.all = new Accesses(this.analysis, likely);
+    this.all = new Accesses(this.analysis, likely, true);
     return this.all;
   }
 
   /** Returns the order of commits if there is one. */
   private search(level: ConsistencyLevel, demands: Demands, steps: number, thoroughness: number): number[] | 'none' | Limit {
     const { guess, ...promised } = demands;
+    const { openReads } = this.analysis.history;
     const attempt = (accesses: Accesses, demanded: Demands, most: number): Found | Limit => {
       const effort = new Effort({ ...this.limits, steps: Math.min(most, this.limits.steps - this.spent) });
       const result = within(() => findOrder(accesses, demanded, effort, thoroughness));
@@ -160,6 +165,14 @@ export class Decisions {
       return result;
     };
     let found = attempt(this.accesses(), demands, steps);
+    if (guess === undefined && typeof found === 'object' && 'core' in found && found.core.some((each) => openReads.has(each))) {
+      const { core } = found;
+      found = attempt(new Accesses(this.analysis, this.sorted(core)), promised, steps);
+      if (typeof found === 'object' && 'schedule' in found) {
+        this.blocked.set(level, core);
+        return 'none';
+      }
+    }
     // A wrong guess proves nothing, but shows where to look.
     if (guess !== undefined && typeof found === 'object' && 'core' in found) {
       const suspects = found.core;

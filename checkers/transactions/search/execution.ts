@@ -17,6 +17,7 @@ export class Execution implements Rules {
   private readonly visibleTo: Int32Array;
   private readonly queue = new Column();
   private walks = 0;
+  private writesOfKeys: number[][] | undefined;
 
   constructor(precedence: Precedence, effort: Effort) {
     const { accesses } = precedence;
@@ -34,7 +35,8 @@ export class Execution implements Rules {
     const { writes, versions } = precedence.accesses;
     const transaction = precedence.transactionAt(vertex);
     if (transaction === NONE) return undefined;
-    const broken = vertex === precedence.start(transaction) ? this.checkReads(transaction) : this.checkFirstCommitter(transaction);
+    const isStart = vertex === precedence.start(transaction);
+    const broken = isStart ? (this.checkReads(transaction) ?? this.checkOpenReads(transaction)) : this.checkFirstCommitter(transaction);
     if (broken !== undefined || vertex !== precedence.commit(transaction)) return broken;
     for (let write = writes.first.get(transaction); write < writes.first.get(transaction + 1); write += 1) {
       const key = versions.key.get(write);
@@ -70,6 +72,30 @@ export class Execution implements Rules {
     }
     if (stale === undefined || precedence.visibility === 'cursor') return undefined;
     return precedence.visibility === 'update' ? this.checkNeighbours(reader, stale) : this.checkAncestors(reader, stale);
+  }
+
+  /** If the present version does not fit, the reader starts before it is written, or one that fits is written between the two. */
+  private checkOpenReads(reader: number): Clause | undefined {
+    const { precedence, latest } = this;
+    const { accesses, graph } = precedence;
+    if (accesses.openReads.size === 0) return undefined;
+    const read = accesses.openReads.get(reader)?.find(({ key, fits }) => !fits(accesses.elementOf(latest[key] as number)));
+    if (read === undefined) return undefined;
+    const start = precedence.start(reader);
+    const present = accesses.writerOf(latest[read.key] as number);
+    const pairs = present === NONE ? [] : [start, precedence.commit(present)];
+    this.writesOfKeys ??= accesses.writesByKey();
+    const writes = this.writesOfKeys[read.key] ?? [];
+    this.effort.spend(4 * writes.length);
+    for (const write of writes) {
+      const writer = accesses.writerOf(write);
+      if (writer === reader || !read.fits(accesses.elementOf(write))) continue;
+      const commit = precedence.commit(writer);
+      const isOverwritten = (graph.positions[commit] as number) < (graph.positions[start] as number);
+      if (isOverwritten) pairs.push(precedence.commit(present), commit);
+      else pairs.push(commit, start);
+    }
+    return { pairs, support: [start] };
   }
 
   /** One of the pairs holds, or the writer commits before the version was written. */

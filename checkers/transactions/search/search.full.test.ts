@@ -11,7 +11,7 @@ const stores: readonly Store[] = ['serializable', 'snapshot-isolation', 'paralle
 
 function inferred(history: readonly Transaction[], level: ConsistencyLevel, options: SearchOptions = {}) {
   const isList = history.some(({ steps }) => steps.some(([f]) => f === 'append'));
-  return infer(stored(eventsOf(history), isList ? 'list-append' : 'rw-register'), level, options, true);
+  return infer(stored(eventsOf(history), isList ? 'list-append' : 'rw-register'), level, options, { isDeterministic: true });
 }
 const check = (...args: Parameters<typeof inferred>) => conclude(inferred(...args));
 
@@ -62,7 +62,9 @@ describe('a store whose snapshots lag, with blind writes,', () => {
     const { invoke, complete } = history[late] as Transaction;
     const moved = [events[invoke], events[complete]].map((event) => ({ ...(event as TransactionEvent), process: 99 }));
     const changed = events.filter((_, i) => i !== invoke && i !== complete).toSpliced(invoke - 600, 0, ...moved);
-    expect(conclude(infer(stored(changed, 'rw-register'), 'serializable', { budgetMs: 1000 }, true)).verdict).toBe('valid');
+    expect(conclude(infer(stored(changed, 'rw-register'), 'serializable', { budgetMs: 1000 }, { isDeterministic: true })).verdict).toBe(
+      'valid',
+    );
   });
 });
 

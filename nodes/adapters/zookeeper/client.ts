@@ -10,6 +10,7 @@ import { ANY_VERSION, Session } from './session.ts';
 const barriers: Readonly<Record<string, (session: Session) => Promise<unknown>>> = {
   write: (session) => session.set('/', '', ANY_VERSION),
   sync: (session) => session.sync('/'),
+  zxid: async () => {},
   nothing: async () => {},
 };
 
@@ -17,15 +18,16 @@ export const client: System['client'] = keyValueClient<Session, { value: Json; v
   const barrier = Object.hasOwn(barriers, String(beforeReads)) ? barriers[String(beforeReads)] : undefined;
   if (barrier === undefined)
     throw badInput('bad-config', `beforeReads: expected one of ${Object.keys(barriers).join(', ')}, got ${JSON.stringify(beforeReads)}`);
+  const mayUse = beforeReads === 'zxid' ? followSessions() : () => true;
   return {
     open: (address) => Session.open(address),
     read: (session, key) =>
       barrier(session)
         .then(() => session.get(znodePath(key)))
-        .then(
-          (znode) => (znode === undefined ? { value: null } : { value: JSON.parse(znode.data), version: znode.version }),
-          ifReset('refused'),
-        ),
+        .then((znode) => {
+          if (!mayUse(session)) return error('temporarily-unavailable');
+          return znode === undefined ? { value: null } : { value: JSON.parse(znode.data), version: znode.version };
+        }, ifReset('refused')),
     writeIf(session, key, value, { version }) {
       const path = znodePath(key);
       const data = JSON.stringify(value);
@@ -34,6 +36,19 @@ export const client: System['client'] = keyValueClient<Session, { value: Json; v
     close: (session) => session.close(),
   };
 });
+
+/**
+ * ZooKeeper's own client has one connection, and a server refuses it if the client has seen a later zxid. A client thread has a connection to
+ * each server, so it makes that comparison when it changes from one to another. Within a connection, the order is the server's promise.
+ */
+function followSessions(): (session: Session) => boolean {
+  let current: Session | undefined;
+  return (session) => {
+    if (current !== undefined && session.zxid < current.zxid) return false;
+    current = session;
+    return true;
+  };
+}
 
 function znodePath(key: string): string {
   return `/key-${encodeURIComponent(key)}`;

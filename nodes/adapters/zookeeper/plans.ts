@@ -2,18 +2,27 @@ import type { DirectedPlan } from '../../../src/core/index.ts';
 
 const patient = { readyTimeoutMs: 120_000, convergenceMs: 15_000, finalReadsMs: 30_000 };
 
+/** The follower serves reads for ten ticks more. A write blocks there, so its clients must mostly read. */
+const partitionedFollower = {
+  nodeCount: 3,
+  workload: { name: 'register', keyCount: 2, operationsPerRotation: 1000, mix: { read: 85, write: 15 } },
+  load: { concurrency: 12, ratePerSecond: 120 },
+  phases: { readyTimeoutMs: 120_000, safetyMs: 7000, convergenceMs: 60_000, finalReadsMs: 60_000, stopMs: 30_000 },
+  limits: { minOkDuringFaults: 0 },
+  faults: [{ id: 'f1', kind: 'partition', shape: 'isolate', target: 'follower', when: { atMs: 3000 }, forMs: 3500 }],
+} as const;
+
 export const plans: Readonly<Record<string, DirectedPlan>> = {
+  'ordinary-reads': {
+    ...partitionedFollower,
+    description: "Clients read as ZooKeeper's own client does, and a follower is partitioned from the leader. That is sequential.",
+    config: { beforeReads: 'zxid', tickMs: 500 },
+  },
   // The control: ZooKeeper does not promise linearizability for this way of reading.
   'reads-without-sync': {
+    ...partitionedFollower,
     description: 'Clients read without `sync`, and a follower is partitioned from the leader.',
-    nodeCount: 3,
-    // The follower serves reads for ten ticks more. A write blocks there, so its clients must mostly read.
     config: { beforeReads: 'nothing', tickMs: 500 },
-    workload: { name: 'register', keyCount: 2, operationsPerRotation: 1000, mix: { read: 85, write: 15 } },
-    load: { concurrency: 12, ratePerSecond: 120 },
-    phases: { readyTimeoutMs: 120_000, safetyMs: 7000, convergenceMs: 60_000, finalReadsMs: 60_000, stopMs: 30_000 },
-    limits: { minOkDuringFaults: 0 },
-    faults: [{ id: 'f1', kind: 'partition', shape: 'isolate', target: 'follower', when: { atMs: 3000 }, forMs: 3500 }],
   },
   'gap-in-log': {
     description: 'A partitioned leader catches up by a snapshot, leads again, and brings a node up to date that was down all that time.',

@@ -29,6 +29,8 @@ export interface Znode {
 
 /** One request at a time. Every method rejects with the code `ECONNRESET` if the connection ends. */
 export class Session {
+  /** The last transaction that the server had applied at its latest reply. */
+  zxid = 0n;
   readonly #socket: Socket;
   readonly #chunks: AsyncIterator<Buffer>;
   #received = Buffer.alloc(0);
@@ -103,6 +105,8 @@ export class Session {
     const xid = reply.readInt32BE(0);
     const code = reply.readInt32BE(12);
     if (xid !== this.#xid) throw new Error(`expected the reply to request ${this.#xid}, got that to ${xid}`);
+    const zxid = reply.readBigInt64BE(4);
+    if (zxid > this.zxid) this.zxid = zxid;
     if (code === refusal) return undefined;
     if (refusals.has(code)) throw Object.assign(new Error(refusals.get(code)), { status: 503 });
     if (code !== errorCodes.none) throw new Error(`ZooKeeper answered a request of type ${opCode} with the error ${code}`);

@@ -13,7 +13,10 @@ export const defaultConfig = {
   classPath: '/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar',
   /** `tickTime`, the unit of ZooKeeper's timeouts. */
   tickMs: 200,
-  /** What a client sends before each read: `write`, `sync` or `nothing`. ZooKeeper promises a linearizable read only after a write. */
+  /**
+   * What a client sends before each read: `write`, `sync` or `nothing`. ZooKeeper promises a linearizable read only after a write. `zxid`
+   * sends nothing, but avoids a server that is behind the client, as ZooKeeper's own client does. Such reads are checked as sequential.
+   */
   beforeReads: 'write',
   /** `snapCount`: after at most so many transactions, a server writes a snapshot and begins a new log file. */
   snapshotCount: 100_000,

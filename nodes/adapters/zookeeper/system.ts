@@ -62,6 +62,7 @@ export const zookeeper: System = defineSystem({
   },
   snapshotPattern: /Getting a snapshot from leader/,
   whoServes: majority,
+  keyConsistency: ({ beforeReads }) => (beforeReads === 'zxid' ? 'sequential' : 'linearizable'),
   tolerates: (kind) => !['bit-rot', 'truncated-file', 'disk-loss'].includes(kind),
   timing: ({ tickMs }) => ({ roundMs: tickMs / 2, failoverMs: [SYNC_LIMIT * tickMs, 2 * SYNC_LIMIT * tickMs] }),
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove'],

@@ -8,9 +8,10 @@ import {
   type ConsistencyLevel,
   type Edition,
   editions,
+  type KeyLevel,
   loadKeys,
   newestEdition,
-  parseConsistency,
+  parseAnyLevel,
   type Shard,
   startedWorldNames,
   type WorldName,
@@ -34,7 +35,7 @@ export function attachOption(): Option {
 export interface SubjectFlags {
   readonly system?: string;
   readonly workload?: string;
-  readonly consistency?: ConsistencyLevel;
+  readonly consistency?: ConsistencyLevel | KeyLevel;
   readonly nemesis?: string;
   readonly scenario?: string;
   readonly edition?: Edition;
@@ -78,8 +79,8 @@ export const subjectOptions: readonly Option[] = [
   new Option('--workload <name>', 'operations of the clients (faultline list workloads)'),
   new Option(
     '--consistency <level>',
-    'level that transactions are checked against, like serializable; default: what the system promises',
-  ).argParser((text) => parseConsistency(text, '--consistency')),
+    'level that keys or transactions are checked against, like sequential or serializable; default: what the system promises',
+  ).argParser((text) => parseAnyLevel(text, '--consistency')),
   new Option('--nemesis <faults>', 'faults to inject, separated by commas (faultline list faults), or none'),
   new Option(
     '--scenario <names>',

@@ -21,8 +21,10 @@ export const transactions: EvidenceKind<TransactionsEvidence> = {
   // Clients saw it, so it comes before broken rules of nodes. The checker has put the worst one first.
   rank: () => anomalyKinds.length,
   operations: (evidence) => evidence.transactions.map(({ invoke, name }) => ({ event: invoke, role: name })),
-  effect: ({ isCycle, cases, conclusion, transactions: { length } }) =>
-    isCycle || cases !== undefined ? `Isolation: no order of ${length} transactions explains what they read and wrote.` : conclusion,
+  effect({ isCycle, cases, conclusion, areOperations, transactions: { length } }) {
+    const hasCycle = areOperations !== true && (isCycle || cases !== undefined);
+    return hasCycle ? `Isolation: no order of ${length} transactions explains what they read and wrote.` : conclusion;
+  },
 };
 
 /** Also for a finding that cites single operations, which has the same view. */

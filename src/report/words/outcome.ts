@@ -83,9 +83,23 @@ function explainSkipped(verdict: RunVerdict): OutcomeText {
   return { headline: `The scenario ${verdict.onlyScenario?.name} was not tested`, lede: withFullStop(whySkipped(verdict)) };
 }
 
+const weakerLevels = [
+  {
+    checker: 'sequential-consistency',
+    name: 'Sequentially consistent',
+    claim: "One order of all operations keeps each client's order and explains every answer. Reads may have been stale.",
+  },
+  {
+    checker: 'causal-consistency',
+    name: 'Causally consistent',
+    claim: 'Each client saw the writes that its operations depend on, and all agree on the order of writes. Reads may have been stale.',
+  },
+] as const;
+
 function explainPass(verdict: RunVerdict): OutcomeText {
   const { results } = verdict;
   const linearizable = results['linearizability']?.verdict === 'valid';
+  const weaker = linearizable ? undefined : weakerLevels.find(({ checker }) => results[checker]?.verdict === 'valid');
   const withRules = Object.values(results).filter(({ rules }) => rules !== undefined);
   const keys = results['linearizability']?.counts?.['keys'];
   // A rule that was never evaluated proves nothing, so it is not counted as kept.
@@ -97,7 +111,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const claims = [
     linearizable
       ? `One order of the operations explains every answer${keys === undefined ? '' : ` for ${plural(keys, 'key')}`}: the history is linearizable.`
-      : undefined,
+      : weaker?.claim,
     ...Object.values(results).flatMap(levelLines),
     ...Object.values(results).flatMap(summaryLines),
     keptRules ? `The nodes violated no rule: ${plural(rules.length, 'rule')} checked, ${plural(times, 'time')} in all.` : undefined,
@@ -109,7 +123,8 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const lacksInvariants = verdict.goals?.some(({ id }) => id === STORED_DATA_GOAL_ID) === true;
   const plain = results['invariants']?.verdict === 'valid' && !lacksInvariants ? 'The invariants hold' : 'No checker found anything wrong';
   const otherwise = levels === undefined ? plain : `No anomaly that ${levels.consistency} forbids`;
-  const ofChecks = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
+  const ofAnswers = linearizable ? 'Linearizable' : weaker?.name;
+  const ofChecks = ofAnswers === undefined ? otherwise : `${ofAnswers}${safe ? ' and safe' : ''}`;
   const knownCount = verdict.findings?.filter(isKnown).length ?? 0;
   const headline = knownCount > 0 ? `Nothing but ${plural(knownCount, 'known finding')}` : ofChecks;
   const faultCount = countFaultStates(verdict.faults).active;

@@ -24,7 +24,9 @@ import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
+import { allowsStaleReads } from '../plan/key-level.ts';
 import { ConvergenceWrites } from './convergence-writes.ts';
+import { Differences, readUntilEqual } from './equal-reads.ts';
 import { feedersOf } from './feeders.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
 import type { KnownHangs } from './known-hangs.ts';
@@ -182,7 +184,11 @@ export class FinalChecks {
     if (isOver()) return;
     const { rounds, boundMs: usualMs } = finalRounds(plan, workload, recorder.keys);
     const boundMs = usualMs + this.#options.backoffLeftMs();
-    const again = (operation: Operation, completion: Completion): Operation | undefined => this.#continue(operation, completion);
+    const differences = new Differences();
+    const again = (operation: Operation, completion: Completion): Operation | undefined => {
+      if (allowsStaleReads(plan.checkers)) differences.note(operation, completion);
+      return this.#continue(operation, completion);
+    };
     const reads = { threads, nodes: fitNodes(), operations: rounds[round] ?? [], again, clock: cluster.clock, boundMs };
     // More time changes nothing if the nodes have not converged, or if the module's client has never been answered.
     const isOpen = () => evidence.convergence?.state !== 'apart' && (recorder.tally.ok > 0 || plan.system.from === undefined);
@@ -203,8 +209,12 @@ export class FinalChecks {
       }
       if (undone > 0) this.#ofReads.push(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
       for (const remark of this.#ofReads) this.remarks.add(remark);
-      if (round + 1 < rounds.length) this.#readRound(done, round + 1);
-      else done();
+      if (round + 1 < rounds.length) return this.#readRound(done, round + 1);
+      const deadline = new Deadline(cluster.clock, convergenceBound(plan, this.#options.timeoutFactor()));
+      const mayAgree = (): boolean => !isOver() && isOpen() && !deadline.isExpired();
+      readUntilEqual({ ...reads, mayRecover }, differences, mayAgree, () => {
+        if (!isOver()) done();
+      });
     });
   }
 

@@ -15,7 +15,7 @@ import {
 } from '../../core/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 
-interface FinalReads {
+export interface FinalReads {
   readonly threads: readonly ClientThread[];
   /** Nodes that can answer. */
   readonly nodes: readonly NodeId[];

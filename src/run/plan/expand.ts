@@ -17,6 +17,7 @@ import {
   fullyTracedKinds,
   isTraced,
   type JsonObject,
+  type KeyLevel,
   keySharing,
   type LimitsPlan,
   type LoadPlan,
@@ -32,6 +33,7 @@ import {
   type PhasesPlan,
   type Plan,
   type Probe,
+  parseConsistency,
   phaseKeys,
   planFormat,
   type ResolvedSystem,
@@ -58,6 +60,7 @@ import { changesAllKeys } from '../clients/own-keys.ts';
 import { blindCheckersOf, requireAttachable } from './attached-system.ts';
 import { withDefaultMajorityPhase, withJudgedWaits, withMajorityPhase } from './draw-majority.ts';
 import { planFaults } from './faults.ts';
+import { atKeyLevel, atNamedLevel, hasKeyLevels } from './key-level.ts';
 import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
 import { fittedToScenarios } from './scenarios.ts';
@@ -146,7 +149,9 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
   const roles = targetsOf(system);
   const blind = checkerNames(blindCheckersOf(system));
   const usualCheckers = checkerNames([...workload.checkers, ...system.catalog.checkers]).filter((name) => !blind.includes(name));
-  const checkers = entry.checkers ?? [...new Set(usualCheckers)];
+  const chosen = entry.checkers ?? [...new Set(usualCheckers)];
+  const hasTransactions = [...checkerNames(workload.checkers), ...chosen].some((name) => checksTransactions(name, system));
+  const checkers = withKeyLevel(chosen, hasTransactions ? { ...entry, consistency: undefined } : entry, system, workload, config);
   const checksQueues = checkers.some((name) => name === 'total-queue' || name === 'at-least-once-queue');
   const withoutFaults: Omit<Plan, 'faults' | 'limits'> = {
     format: planFormat,
@@ -169,7 +174,7 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
       ...keySharing(workload, entry.workload, entry),
       ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
       ...entry.workload,
-      ...defined({ consistency: levelOf(entry, system, config, [...checkerNames(workload.checkers), ...checkers]) }),
+      ...defined({ consistency: hasTransactions ? transactionLevelOf(entry, system, config) : undefined }),
       ...defined({ queue: checksQueues ? promisesToClients(system).queue?.(config) : undefined }),
     }),
     load: { ...defaultLoad, ...entry.load },
@@ -216,24 +221,26 @@ export function resolveSystemAndWorkload(
   return { system, workload: workloadNamed(entry.workload.name, system) };
 }
 
-/** The level that the transactions of a run are held to; undefined if none of these checkers has levels. */
-function levelOf(
-  entry: SuiteEntry,
-  system: ResolvedSystem,
-  settings: JsonObject,
+function transactionLevelOf({ consistency, workload }: SuiteEntry, system: ResolvedSystem, settings: JsonObject): ConsistencyLevel {
+  // The system is asked in any case, so that it refuses wrong settings before it starts.
+  const promised = promisesToClients(system).consistency?.(settings);
+  return consistency === undefined
+    ? (workload.consistency ?? promised ?? defaultConsistency)
+    : parseConsistency(consistency, 'consistency');
+}
+
+/** A promise of the module does not replace a checker that the user has named. */
+function withKeyLevel(
   checkers: readonly string[],
-): ConsistencyLevel | undefined {
-  const { consistency, workload } = entry;
-  if (checkers.some((name) => checksTransactions(name, system))) {
-    // The system is asked in any case, so that it refuses wrong settings before it starts.
-    const promised = promisesToClients(system).consistency?.(settings);
-    return consistency ?? workload.consistency ?? promised ?? defaultConsistency;
-  }
-  if (consistency === undefined) return undefined;
-  throw badInput(
-    'no-transactions',
-    `consistency ${consistency}: expected a workload that is checked against a level (list-append, rw-register, bank), got "${workload.name}"`,
-  );
+  entry: { readonly consistency?: string | undefined; readonly checkers?: readonly string[] },
+  system: ResolvedSystem,
+  workload: Workload,
+  settings: JsonObject,
+): readonly string[] {
+  if (entry.consistency !== undefined) return atNamedLevel(checkers, entry.consistency, workload);
+  const promised =
+    entry.checkers === undefined && hasKeyLevels(workload) ? promisesToClients(system).keyConsistency?.(settings) : undefined;
+  return promised === undefined ? checkers : atKeyLevel(checkers, promised);
 }
 
 /** Leaves out the operations that the system's client does not support, and those that would change the other data of an attached cluster. */
@@ -379,7 +386,7 @@ export interface Overrides {
   readonly binary?: string;
   /** Replaces the system's setting of this name. */
   readonly isolation?: string;
-  readonly consistency?: ConsistencyLevel;
+  readonly consistency?: ConsistencyLevel | KeyLevel;
 }
 
 const defaultIntervalMs = 3000;

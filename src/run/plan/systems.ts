@@ -238,7 +238,7 @@ export function servicesInSimulation({ services }: ResolvedSystem): Application[
 export const transactionNames: readonly string[] = ['list-append', 'rw-register', 'bank'];
 
 const replaceableWorkloads: readonly string[] = [...transactionNames, 'watch'];
-const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants'];
+const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants', 'sequential-consistency', 'causal-consistency'];
 
 /** Random faults whose names a module of an earlier release may have taken. The module's own fault then wins. */
 const replaceableFaults: readonly string[] = ['packet-loss', 'short-pauses', 'resets', 'kill-all', 'fragment', 'blackhole'];

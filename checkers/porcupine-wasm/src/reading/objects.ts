@@ -1,5 +1,5 @@
 /** How the models of linearizability read a history, as events or as the columns of a long file. */
-import { checkParsed, checkParsedColumns, type ParsedCheck, type ParsedCheckOptions } from '../check-parsed.ts';
+import { checkParsedColumns, decideParsed, type ParsedCheck, type ParsedCheckOptions } from '../check-parsed.ts';
 import { type ColumnHistory, eventAt, eventTypes, nothing } from '../columns/index.ts';
 import { saysEmpty } from '../formats/answers.ts';
 import { listed } from '../formats/fields.ts';
@@ -9,6 +9,7 @@ import type { Located } from '../formats/times.ts';
 import type { HistoryEvent } from '../history.ts';
 import type { Model } from '../model.ts';
 import { operationsOf } from '../models/operation.ts';
+import type { Decide } from '../recorded.ts';
 import { completedValues } from './completed-values.ts';
 import type { ReadingLog } from './log.ts';
 import type { Vocabulary } from './vocabulary.ts';
@@ -35,8 +36,8 @@ export function objectVocabulary({ collection = 'set' }: Model, name: string): V
 }
 
 /** Throws ParseError for a history that does not fit the model. */
-export function checkObjectEvents(model: Model, read: RecordedHistory, options: ParsedCheckOptions): ParsedCheck<Located> {
-  return withFailedAnswers(checkParsed(model, read, options), read.events, options);
+export function checkObjectEvents(model: Model, read: RecordedHistory, options: ParsedCheckOptions, decide?: Decide): ParsedCheck<Located> {
+  return withFailedAnswers(decideParsed(model, read, options, decide), read.events, options);
 }
 
 /** Undefined if the history must be read as events, also to report an error. */

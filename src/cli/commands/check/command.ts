@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { badInput, defaultConsistency, defined, kebabCase, parseConsistency, type RunVerdict } from '../../../core/index.ts';
+import { badInput, defaultConsistency, defined, kebabCase, parseAnyLevel, type RunVerdict } from '../../../core/index.ts';
 import { fileFormats, fileModelNames, historyInStore } from '../../../registry/index.ts';
 import { type CampaignDocument, formatVerdict, quote } from '../../../report/index.ts';
 import { recheckRun, stepsOf, summarizeAll } from '../../../run/index.ts';
@@ -38,7 +38,7 @@ export function checkCommand(): Command {
     .option('--model <name>', `model of the history files: ${fileModelNames.join(', ')}`)
     .option(
       '--consistency <level>',
-      `level that transactions must have, like snapshot-isolation; default: that of the run, or ${defaultConsistency}`,
+      `level that keys or transactions must have, like sequential or snapshot-isolation; default: that of the run, or else linearizable or ${defaultConsistency}`,
     )
     .option('--accept-undecided', 'transactions in history files pass if the search for an order ends at --budget or --memory')
     .option('--allow-negative-balances', 'accounts of the model bank may be overdrawn')
@@ -141,7 +141,7 @@ async function checkFolders(
     warn('check', `--model is ignored, because a run has the model of its workload; to use another, name its ${runFiles.history}`);
   const system = options.system === undefined ? undefined : await openedSystem(options.system);
   const checkers = options.checkers?.split(',').map((name) => name.trim());
-  const consistency = options.consistency === undefined ? undefined : parseConsistency(options.consistency, 'check: --consistency');
+  const consistency = options.consistency === undefined ? undefined : parseAnyLevel(options.consistency, 'check: --consistency');
   // `results/latest` will soon point to another run, so the verdict contains the real path.
   const verdicts = folders.map((folder) =>
     recheckRun(realpathSync(folder), {

@@ -13,7 +13,7 @@ import {
   type JsonObject,
   messageOf,
   type Outcome,
-  parseConsistency,
+  parseAnyLevel,
   readingLines,
   unansweredDequeues,
   type Verdict,
@@ -182,7 +182,7 @@ function parseHistoryFileFlags({
   return defined({
     budgetMs: parseDuration(budget, 'check: --budget'),
     memoryBytes: memory === undefined ? undefined : parseMemorySize(memory, 'check: --memory'),
-    consistency: consistency === undefined ? undefined : parseConsistency(consistency, 'check: --consistency'),
+    consistency: consistency === undefined ? undefined : parseAnyLevel(consistency, 'check: --consistency'),
     allowNegativeBalances,
     acceptUndecided,
     unansweredDequeue: parseChoiceFlag('unanswered-dequeue', unansweredDequeue, unansweredDequeues),

@@ -1,0 +1,40 @@
+/** Many stores allow stale reads on purpose. So a run that has only such findings also says whether its history is still sequential. */
+import { type Checker, type CheckerResult, type Finding, isJsonObject } from '../src/core/index.ts';
+import { checkRunOfKeys } from './transactions/index.ts';
+
+/** The answer is only a note, so it must come quickly. */
+const BUDGET_MS = 500;
+const EVENTS_MAX = 50_000;
+
+export function withNoteOnStaleReads(checker: Checker): Checker {
+  return {
+    ...checker,
+    open(context) {
+      const session = checker.open(context);
+      const addNote = (result: CheckerResult): CheckerResult => {
+        const [first, ...others] = result.findings;
+        const isShort = context.recorded !== undefined && context.recorded.length <= EVENTS_MAX;
+        if (first === undefined || !isShort || !result.findings.every(isStaleRead)) return result;
+        const note = describe(checkRunOfKeys(context, 'sequential', BUDGET_MS));
+        return note === undefined ? result : { ...result, findings: [{ ...first, note }, ...others] };
+      };
+      return {
+        history: (event) => session.history(event),
+        checkEarly: () => session.checkEarly?.(),
+        finish: () => addNote(session.finish()),
+      };
+    },
+  };
+}
+
+function isStaleRead({ evidence }: Finding): boolean {
+  const anomaly = evidence?.['anomaly'];
+  return isJsonObject(anomaly) && anomaly['kind'] === 'stale-read';
+}
+
+function describe({ verdict, findings }: CheckerResult): string | undefined {
+  if (verdict === 'valid')
+    return 'The history is still sequentially consistent. If the system promises only that, use --consistency sequential.';
+  const [worst] = findings;
+  return worst === undefined ? undefined : `The history is not sequentially consistent either: ${worst.title}.`;
+}

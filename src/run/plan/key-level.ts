@@ -1,0 +1,29 @@
+/** Chooses the checker for single operations on keys: `linearizability`, unless the user or the module has named a weaker level. */
+import { badInput, checkerOfKeyLevel, isKeyLevel, type KeyLevel, type Workload } from '../../core/index.ts';
+import { keyModels } from '../../registry/index.ts';
+
+const keyCheckers: readonly string[] = Object.values(checkerOfKeyLevel);
+
+export function hasKeyLevels({ model }: Pick<Workload, 'model'>): boolean {
+  return typeof model === 'string' && keyModels.includes(model);
+}
+
+/** The checkers, with that of this level in place of the one for another. */
+export function atKeyLevel(checkers: readonly string[], level: KeyLevel): string[] {
+  return [...new Set(checkers.map((name) => (keyCheckers.includes(name) ? checkerOfKeyLevel[level] : name)))];
+}
+
+/** For a run without transactions, whose user has named a level. */
+export function atNamedLevel(checkers: readonly string[], level: string, workload: Pick<Workload, 'name' | 'model'>): string[] {
+  const fits = level === 'linearizable' || hasKeyLevels(workload);
+  if (isKeyLevel(level) && fits && checkers.some((name) => keyCheckers.includes(name))) return atKeyLevel(checkers, level);
+  const ofTransactions = 'list-append, rw-register, bank';
+  const workloads = level === 'causal' ? `register, kv, ${ofTransactions}` : isKeyLevel(level) ? 'register, kv' : ofTransactions;
+  const got = isKeyLevel(level) && hasKeyLevels(workload) ? `only the checkers ${checkers.join(', ')}` : `"${workload.name}"`;
+  throw badInput('no-transactions', `consistency ${level}: expected a workload that is checked against a level (${workloads}), got ${got}`);
+}
+
+/** Whether the checkers let a node answer with old values for a while. */
+export function allowsStaleReads(checkers: readonly string[]): boolean {
+  return checkers.some((name) => keyCheckers.includes(name)) && !checkers.includes('linearizability');
+}
