@@ -15,7 +15,7 @@ import { raftSafety } from './raft-safety/index.ts';
 import { rangeOwnership } from './range-ownership/index.ts';
 import { withNoteOnStaleReads } from './stale-reads.ts';
 import { statistics } from './statistics/index.ts';
-import { bank, causalConsistency, listAppend, rwRegister, sequentialConsistency } from './transactions/index.ts';
+import { bank, causalConsistency, closedPredicate, listAppend, rwRegister, sequentialConsistency } from './transactions/index.ts';
 
 /** For `faultline check FILE --model NAME`, which checks a history file without a run. */
 export {
@@ -46,6 +46,7 @@ export const checkers: ReadonlyMap<string, Checker> = new Map(
     constantSum,
     listAppend,
     rwRegister,
+    closedPredicate,
     bank,
     ...eventualCheckers,
     invariants,

@@ -27,9 +27,10 @@ export function withNoteOnStaleReads(checker: Checker): Checker {
   };
 }
 
+/** Also a read that may be stale or show a lost write. */
 function isStaleRead({ evidence }: Finding): boolean {
   const anomaly = evidence?.['anomaly'];
-  return isJsonObject(anomaly) && anomaly['kind'] === 'stale-read';
+  return isJsonObject(anomaly) && (anomaly['kind'] === 'stale-read' || anomaly['kind'] === 'missed-write');
 }
 
 function describe({ verdict, findings }: CheckerResult): string | undefined {

@@ -1,6 +1,7 @@
 /** The workloads by name, one file each: its operations and its checkers. `run` and `cli` read this registry and pass it on as data. */
 import type { Workload } from '../src/core/index.ts';
 import { bank } from './bank.ts';
+import { closedPredicate } from './closed-predicate.ts';
 import { counter } from './counter.ts';
 import { broadcast, gCounter, pnCounter, setFull, totalQueue, uniqueIds } from './eventual.ts';
 import { fencedLock } from './fenced-lock.ts';
@@ -26,6 +27,7 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     txn,
     listAppend,
     rwRegister,
+    closedPredicate,
     bank,
     setFull,
     broadcast,

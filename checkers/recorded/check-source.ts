@@ -33,9 +33,9 @@ export interface HistoryOptions extends Pick<QueuePromises, 'unansweredDequeue'>
 const modelOptions = {
   consistency: [
     'consistency',
-    'causal and sequential need the model register, cas-register or kv, and a level of transactions list-append, rw-register, long-fork or bank',
+    'causal and sequential need the model register, cas-register or kv, and a level of transactions list-append, rw-register, long-fork, closed-predicate or bank',
   ],
-  acceptUndecided: ['accept-undecided', 'it is for list-append, rw-register and long-fork'],
+  acceptUndecided: ['accept-undecided', 'it is for list-append, rw-register, long-fork and closed-predicate'],
   allowNegativeBalances: ['allow-negative-balances', 'only the model bank has balances that may be negative'],
   unansweredDequeue: ['unanswered-dequeue', 'it is for total-queue and at-least-once-queue'],
   emptyErrors: ['empty-error', 'it is for total-queue and at-least-once-queue'],

@@ -17,6 +17,8 @@ export interface AnomalyKind {
   readonly holds: string;
   /** A clause in the past tense. */
   readonly title: string;
+  /** Only for an anomaly of predicates: the anomaly of items after which it ranks. */
+  readonly follows?: Rule;
   /** The weakest levels that forbid it. */
   readonly forbiddenBy: Readonly<Partial<Record<Order, readonly ConsistencyLevel[]>>>;
 }
@@ -42,13 +44,18 @@ export type Rule =
   | 'causality-violation'
   | 'write-conflict'
   | 'g-nonadjacent-item'
-  | 'g2-item';
+  | 'g2-item'
+  | 'predicate-mismatch'
+  | 'predicate-read-miss'
+  | 'g-single'
+  | 'g-nonadjacent'
+  | 'g2';
 
 const everyLevel = { data: ['read-uncommitted'] } as const;
 const readCommitted = { data: ['read-committed'] } as const;
 const snapshotsWithOrder = { process: ['strong-session-snapshot-isolation'], realtime: ['strong-snapshot-isolation'] } as const;
 
-/** The worst first. */
+/** The worst first, and then those of predicates. */
 export const anomalyKinds: Readonly<Record<Rule, AnomalyKind>> = {
   'unwritten-value': {
     name: 'unwritten-value',
@@ -200,9 +207,53 @@ export const anomalyKinds: Readonly<Record<Rule, AnomalyKind>> = {
     title: "transactions missed each other's writes",
     forbiddenBy: { data: ['repeatable-read'], process: ['strong-session-serializable'], realtime: ['strict-serializable'] },
   },
+  'predicate-mismatch': {
+    name: 'predicate-mismatch',
+    commonName: 'row that does not match',
+    holds: 'A predicate read returns only rows that match.',
+    title: 'a predicate read returned a row that does not match',
+    follows: 'unwritten-value',
+    forbiddenBy: everyLevel,
+  },
+  'predicate-read-miss': {
+    name: 'predicate-read-miss',
+    commonName: 'missing row',
+    holds: 'A predicate read returns an initial row whose versions all match.',
+    title: 'a predicate read missed a row that always matched',
+    follows: 'lost-update',
+    forbiddenBy: { data: ['consistent-view'] },
+  },
+  'g-single': {
+    name: 'G-single',
+    commonName: 'phantom',
+    commonNameWithOrder: 'stale predicate read',
+    holds: 'No cycle has exactly one anti-dependency, which is of a predicate.',
+    title: 'a predicate read missed a write that came before it',
+    follows: 'write-conflict',
+    forbiddenBy: { data: ['consistent-view'], ...snapshotsWithOrder },
+  },
+  'g-nonadjacent': {
+    name: 'G-nonadjacent',
+    commonName: 'long fork of predicates',
+    holds: 'No cycle has several anti-dependencies of which none follows another, with one of a predicate.',
+    title: 'predicate reads saw writes in different orders',
+    follows: 'g-nonadjacent-item',
+    forbiddenBy: { data: ['snapshot-isolation'], ...snapshotsWithOrder },
+  },
+  g2: {
+    name: 'G2',
+    commonName: 'write skew by a phantom',
+    holds: 'No cycle has two consecutive anti-dependencies, with one of a predicate.',
+    title: "transactions missed each other's rows",
+    follows: 'g2-item',
+    forbiddenBy: { data: ['serializable'], process: ['strong-session-serializable'], realtime: ['strict-serializable'] },
+  },
 };
 
-export const rules: readonly Rule[] = Object.keys(anomalyKinds) as Rule[];
+const allRules = Object.keys(anomalyKinds) as Rule[];
+/** Those of items. */
+export const rules: readonly Rule[] = allRules.filter((rule) => anomalyKinds[rule].follows === undefined);
+export const predicateRules: readonly Rule[] = allRules.filter((rule) => !rules.includes(rule));
 
 /** One example of an anomaly. */
 export interface Witness {
@@ -270,6 +321,13 @@ export class Anomalies {
       this.found[at] = anomaly;
   }
 
+  /** Of several that then have one rule, a cycle stays, because it explains most. */
+  rename(rename: (anomaly: Anomaly) => Anomaly): void {
+    const renamed = this.found.splice(0).map(rename);
+    for (const anomaly of renamed.toSorted((a, b) => Number(b.isCycle === true) - Number(a.isCycle === true)))
+      if (!this.has(anomaly.rule, anomaly.order)) this.found.push(anomaly);
+  }
+
   refutes(level: ConsistencyLevel): boolean {
     return this.found.some((anomaly) => impliesAny(level, forbiddenBy(anomaly)));
   }
@@ -286,6 +344,8 @@ export class Anomalies {
 
 /** A register's versions are cyclic only by inference. A cycle of transactions explains the same more directly, so it comes first. */
 export function anomalyRank({ rule, order }: Pick<Anomaly, 'rule' | 'order'>): number {
+  const { follows } = anomalyKinds[rule];
+  if (follows !== undefined) return anomalyRank({ rule: follows, order }) + 0.5;
   const place = rule === 'cyclic-versions' && order !== 'data' ? rules.length : rules.indexOf(rule);
   return orders.indexOf(order) * (rules.length + 1) + place;
 }

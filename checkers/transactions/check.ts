@@ -71,18 +71,23 @@ const MEMORY_BYTES = 2 ** 30;
 /** Converts a time budget to steps, for results that must not depend on time. */
 export const STEPS_PER_MS = 50_000;
 
-interface Manner {
+export interface Manner {
   /** The budget counts steps, so that the result is the same on every machine. */
   readonly isDeterministic?: boolean;
   /** Nobody asks which other levels the history has. */
   readonly skipsOtherLevels?: true;
   readonly words?: Words;
+  /** Anomalies that the caller has found by itself. */
+  readonly known?: readonly Anomaly[];
+  /** Gives an anomaly another rule. The promised level must forbid both rules or neither. */
+  readonly rename?: (anomaly: Anomaly) => Anomaly;
 }
 
 export function infer(history: TransactionHistory, level: ConsistencyLevel, options: SearchOptions = {}, manner: Manner = {}): Inference {
   const { isDeterministic = false, skipsOtherLevels = false, words = new Words(history) } = manner;
   const limits = limitsOf(options, isDeterministic);
   const analysis = { history, words, anomalies: new Anomalies() };
+  for (const anomaly of manner.known ?? []) analysis.anomalies.add(anomaly);
   const reads = examineReads(analysis);
   const stepCount = history.steps.key.length;
   const graph = new Graph(history.size, 2 * stepCount + 4 * history.size);
@@ -107,6 +112,7 @@ export function infer(history: TransactionHistory, level: ConsistencyLevel, opti
   if (isSearched(level)) decisions.decide(level);
   if (!skipsOtherLevels) decisions.survey();
   undecided = checkVisibilityOnce();
+  if (manner.rename !== undefined) analysis.anomalies.rename(manner.rename);
   const forbidden = withoutRepetitions(analysis.anomalies.sorted().filter((anomaly) => impliesAny(level, forbiddenBy(anomaly))));
   return { ...dependencies, registers, level, options, forbidden, decisions, undecided };
 }
@@ -123,12 +129,13 @@ function isShownByLists({ lists, cycles }: Dependencies, level: ConsistencyLevel
   return lists.unorderedKeys === 0 && implies(level, 'consistent-view') && (cycles.isSingleDecided || implies(level, 'snapshot-isolation'));
 }
 
-export function conclude(inference: Inference): TransactionCheck {
+/** `isExamined`: whether the check can speak for a level that it has not refuted. */
+export function conclude(inference: Inference, isExamined = (_level: ConsistencyLevel): boolean => true): TransactionCheck {
   const { history, anomalies, reads, level, forbidden, decisions, options } = inference;
   const namesOf = (found: readonly Anomaly[]): string[] => [...new Set(found.map(nameOfAnomaly))];
   const names = namesOf(forbidden);
   const refuted = consistencyLevels.filter((each) => anomalies.refutes(each));
-  const notRefuted = strongest(consistencyLevels.filter((each) => !refuted.includes(each)));
+  const notRefuted = strongest(consistencyLevels.filter((each) => !refuted.includes(each) && isExamined(each)));
   const gap = forbidden.length > 0 || decisions.limit === undefined ? undefined : describeGap(level, decisions.limit);
   // Where the order of writes is open, a cycle that the level allows may be part of one that it forbids.
   const knowsAllowed = !isSearched(level) || decisions.isProven(level) || isShownByLists(inference, level);

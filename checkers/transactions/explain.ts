@@ -4,7 +4,6 @@ import type {
   ConsistencyLevel,
   DependencyView,
   Finding,
-  Json,
   StepView,
   TransactionsEvidence,
   TransactionView,
@@ -12,7 +11,7 @@ import type {
 import { type Anomaly, anomalyKinds, anomalyRank, forbiddenBy, nameOfAnomaly } from './anomalies.ts';
 import { NONE } from './columns.ts';
 import { ANY_RW, ANY_WW, type Link, PROCESS, WR } from './graph.ts';
-import { outcomes, type TransactionHistory } from './history.ts';
+import { outcomes } from './history.ts';
 import { implies } from './levels.ts';
 import type { Analysis } from './reads.ts';
 import type { RegisterOrder } from './register-order.ts';
@@ -87,7 +86,7 @@ export function shownPartOf({ steps = [], links = [], cases }: Anomaly): Require
 function viewOfProof(
   explaining: Explaining,
   anomaly: Anomaly,
-  { transactions: all, witnessCount, cited, premises }: Proof,
+  { transactions: all, witnessCount, cited: citedAnywhere, premises }: Proof,
 ): Pick<TransactionsEvidence, 'transactions' | 'edges' | 'cases' | 'isCycle' | 'conclusion'> {
   const { history, words } = explaining;
   const { links, cases } = shownPartOf(anomaly);
@@ -99,10 +98,11 @@ function viewOfProof(
     clauses.length === 0
       ? ''
       : `This rests on further steps: ${clauses.join('; ')}${premises.length > clauses.length ? '; and others' : ''}. `;
-  const shown = transactions.map((transaction) => history.stepsOf(transaction).filter((step, i) => i < STEPS_SHOWN || cited.has(step)));
+  const cited = new Set([...citedAnywhere].map((step) => words.leadOf(step)));
+  const shown = transactions.map((transaction) => leadsOf(explaining, transaction).filter((step, i) => i < STEPS_SHOWN || cited.has(step)));
   const endOf = (transaction: number, step: number): DependencyView['from'] => {
     const position = transactions.indexOf(transaction);
-    return { transaction: position, step: step === NONE ? null : (shown[position]?.indexOf(step) ?? null) };
+    return { transaction: position, step: step === NONE ? null : (shown[position]?.indexOf(words.leadOf(step)) ?? null) };
   };
   const edgeOf = (link: Link): DependencyView => ({
     kind: dependencyKind(link),
@@ -142,6 +142,10 @@ function viewOfProof(
   };
 }
 
+function leadsOf({ history, words }: Pick<Analysis, 'history' | 'words'>, transaction: number): number[] {
+  return history.stepsOf(transaction).filter((step) => words.leadOf(step) === step);
+}
+
 function viewTransaction(
   { history, words }: Analysis,
   transaction: number,
@@ -152,7 +156,7 @@ function viewTransaction(
   const invocation = transactions.invocation.get(transaction);
   const completion = transactions.completion.get(transaction);
   const line = events.line.get(completion === NONE ? invocation : completion);
-  const stepsOmitted = history.stepsOf(transaction).length - shown.length;
+  const stepsOmitted = leadsOf({ history, words }, transaction).length - shown.length;
   return {
     name: words.transaction(transaction),
     invoke: events.index[invocation] ?? invocation,
@@ -161,24 +165,11 @@ function viewTransaction(
     process: history.processes[transactions.client.get(transaction)] ?? 0,
     outcome: outcomes[transactions.outcome.get(transaction)] ?? 'open',
     steps: shown.map((step): StepView => {
-      const [f, key, value] = stepAsJson(history, step);
+      const [f, key, value] = words.asJson(step);
       return { f, key, value, text: words.step(step), isCited: cited.has(step) };
     }),
     ...(stepsOmitted === 0 ? {} : { stepsOmitted }),
   };
-}
-
-/** A step in Elle's form. `keeps`: which elements of a read to include. */
-export function stepAsJson(history: TransactionHistory, step: number, keeps = (_element: number): boolean => true): [string, Json, Json] {
-  const { steps, model } = history;
-  const key = history.keyNames[steps.key.get(step)] ?? null;
-  if (steps.element.get(step) !== NONE) return [model === 'list-append' ? 'append' : 'w', key, history.valueOf(steps.element.get(step))];
-  if (steps.version.get(step) === NONE) return ['r', key, null];
-  const values = history
-    .elementsOf(steps.version.get(step))
-    .filter(keeps)
-    .map((element) => history.valueOf(element));
-  return ['r', key, model === 'list-append' ? values : (values[0] ?? null)];
 }
 
 function dependencyKind({ kind }: Link): DependencyView['kind'] {

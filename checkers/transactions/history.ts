@@ -34,7 +34,10 @@ export interface MarkedEvent extends TransactionEvent {
   readonly [hasCommitted]?: true;
 }
 
-/** A read whose answer fits several versions of its key, like a value that was written twice. It is no step, so only a search sees it. */
+/**
+ * A read whose answer fits several versions of its key, like a value that was written twice. It is no step, and only the search
+ * for a snapshot or serial order sees it.
+ */
 export interface OpenRead {
   readonly key: number;
   /** Whether the answer fits the element. NONE stands for the initial state. */
@@ -390,6 +393,19 @@ export class TransactionHistory {
     const line = this.events.line.get(position);
     throw new RuleError(code, message, { line: line === NONE ? undefined : line, index: this.events.index[position] ?? position });
   }
+}
+
+/** A step in Elle's form. `keeps`: which elements of a read to include. */
+export function stepAsJson(history: TransactionHistory, step: number, keeps = (_element: number): boolean => true): [string, Json, Json] {
+  const { steps, model } = history;
+  const key = history.keyNames[steps.key.get(step)] ?? null;
+  if (steps.element.get(step) !== NONE) return [model === 'list-append' ? 'append' : 'w', key, history.valueOf(steps.element.get(step))];
+  if (steps.version.get(step) === NONE) return ['r', key, null];
+  const values = history
+    .elementsOf(steps.version.get(step))
+    .filter(keeps)
+    .map((element) => history.valueOf(element));
+  return ['r', key, model === 'list-append' ? values : (values[0] ?? null)];
 }
 
 type Step = readonly [f: unknown, key: unknown, value: unknown];

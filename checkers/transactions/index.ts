@@ -6,7 +6,7 @@
 export { isListOfBalances } from './balances.ts';
 export { noReadAfterTransfer, noTransferSucceeded } from './bank.ts';
 export type { Isolation } from './check.ts';
-export { bank, listAppend, rwRegister } from './checkers.ts';
+export { bank, closedPredicate, listAppend, rwRegister } from './checkers.ts';
 export { keyModels } from './keys/check.ts';
 export { causalConsistency, checkRunOfKeys, sequentialConsistency } from './keys/checkers.ts';
 export { type CheckedKeys, keyChecker } from './keys/recorded.ts';

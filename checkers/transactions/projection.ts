@@ -1,8 +1,7 @@
 /** A part of a history as a history of its own. A write that is left out also disappears from the reads that saw it. */
 import type { Json } from '../../src/core/index.ts';
 import { NONE } from './columns.ts';
-import { stepAsJson } from './explain.ts';
-import { hasCommitted, type MarkedEvent, OK, OPEN, outcomes, type TransactionEvent, TransactionHistory } from './history.ts';
+import { hasCommitted, type MarkedEvent, OK, OPEN, outcomes, stepAsJson, type TransactionEvent, TransactionHistory } from './history.ts';
 
 export interface MinimalEvent extends TransactionEvent {
   readonly f: string;

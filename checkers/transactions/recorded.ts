@@ -17,8 +17,11 @@ import { NONE } from './columns.ts';
 import type { TransactionFinding } from './explain.ts';
 import { excerpt, RuleError, type TransactionEvent, TransactionHistory } from './history.ts';
 import { type MinimalTransactions, minimize } from './minimize.ts';
+import { checkRows } from './predicates/check.ts';
+import { RowHistory } from './predicates/history.ts';
+import { minimizeRows } from './predicates/minimum.ts';
 
-export const transactionModels = ['list-append', 'rw-register', 'long-fork', 'bank'] as const;
+export const transactionModels = ['list-append', 'rw-register', 'long-fork', 'closed-predicate', 'bank'] as const;
 
 export interface TransactionOptions
   extends SearchOptions,
@@ -91,6 +94,7 @@ export function transactionChecker(
   if (model === 'list-append' && (init ?? null) !== null && excerpt(init) !== '[]')
     throw badInput('bad-init', `expected no initial value, because lists start empty, got ${excerpt(init)}`);
   const level = consistency ?? (model === 'long-fork' ? 'snapshot-isolation' : defaultConsistency);
+  if (model === 'closed-predicate') return rowChecker(options, level);
   const steps = [...(nil === 'nothing' ? [withoutNilReads] : []), ...(model === 'long-fork' ? [withImpliedWrites] : [])];
   return sessionChecker<Checked>(
     {
@@ -104,6 +108,41 @@ export function transactionChecker(
       prepare: steps.length === 0 ? undefined : (history) => steps.reduce((changed: Located, step) => step(changed), history),
       withoutVerdict: ({ verdict, operations, findings }) => ({ verdict, operations, findings }),
       // Transactions often have a field such as their session, which would make a valid history invalid if it were the key.
+      trustsOneObject: true,
+    },
+    options,
+  );
+}
+
+function rowChecker(options: TransactionOptions, level: Isolation['consistency']): HistoryChecker<CheckedTransactions> {
+  const open = (): Session<Checked> => {
+    const history = new RowHistory();
+    return {
+      add: refusing((event, line) => history.add(event, line)),
+      finish(limits) {
+        const checked = checkRows(history, level, { ...options, ...limits });
+        const { verdict, reason, findings } = checked;
+        const minimizes = options.minimize === true && verdict === 'invalid';
+        const minimum = minimizes ? minimizeRows(history, level, limits.budgetMs ?? MINIMIZE_MS) : undefined;
+        return {
+          verdict,
+          ...defined({ reason, minimum }),
+          operations: history.transactions.length,
+          ...pickIsolationFields(checked),
+          findings,
+        };
+      },
+    };
+  };
+  return sessionChecker<Checked>(
+    {
+      name: options.model,
+      uses: ['consistency', 'acceptUndecided'],
+      vocabulary: {},
+      init: null,
+      reading: { independent: false, mayLackInvocations: true, defaults: { f: 'txn' } },
+      open,
+      withoutVerdict: ({ verdict, operations, findings }) => ({ verdict, operations, findings }),
       trustsOneObject: true,
     },
     options,

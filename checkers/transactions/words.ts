@@ -1,7 +1,7 @@
 /** How sentences name transactions, keys, values and steps. */
 import type { Json } from '../../src/core/index.ts';
 import { NONE } from './columns.ts';
-import { excerpt, type TransactionHistory } from './history.ts';
+import { excerpt, stepAsJson, type TransactionHistory } from './history.ts';
 
 /** A longer list is shown by its end, where versions differ. */
 const ELEMENTS_SHOWN = 8;
@@ -54,6 +54,15 @@ export class Words {
         : `write ${this.key(step)} = ${this.written(step)}`;
     const version = steps.version.get(step);
     return version === NONE ? `read ${this.key(step)}` : `read ${this.key(step)} = ${this.version(version)}`;
+  }
+
+  /** The step that stands for this one in a finding. It differs if several steps are one of the client's. */
+  leadOf(step: number): number {
+    return step;
+  }
+
+  asJson(step: number): [string, Json, Json] {
+    return stepAsJson(this.history, step);
   }
 
   /** The step in the past tense: `appended 3 to x`. */

@@ -1,4 +1,4 @@
-/** The operations of the workloads `list-append`, `rw-register`, `bank`, `unique-ids` and `kafka`, in one form for the clients of all systems. */
+/** The operations of the workloads `list-append`, `rw-register`, `bank`, `closed-predicate`, `unique-ids` and `kafka`, for the clients of all systems. */
 import { isJsonObject, type Json, type JsonObject } from './json.ts';
 import type { Operation } from './operation.ts';
 
@@ -36,6 +36,21 @@ export function transactionOf({ f, key, value }: Operation): Transaction | undef
   }
   if (f === 'generate') return { steps: generateSteps, answer: ([, id = null]) => id };
   return logTransaction(f, value);
+}
+
+/** A step of the workload `closed-predicate`. The key of a row is `GROUP/ID`, and its value is its group. A read answers `{ row: value }`. */
+export type RowStep =
+  | readonly [f: 'rp', predicate: readonly ['=', group: string], rows: JsonObject | null]
+  | readonly [f: 'insert', row: string, group: string]
+  | readonly [f: 'delete', row: string];
+
+/** Undefined for an operation of another workload. A transaction whose delete finds no row must fail. */
+export function rowStepsOf({ f, value }: Operation): readonly RowStep[] | undefined {
+  return f === 'predicate-txn' && Array.isArray(value) ? (value as unknown as readonly RowStep[]) : undefined;
+}
+
+export function groupOfStep(step: RowStep): string {
+  return step[0] === 'rp' ? step[1][1] : step[1].slice(0, step[1].lastIndexOf('/'));
 }
 
 const generateSteps: readonly TransactionStep[] = [

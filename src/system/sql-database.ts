@@ -1,7 +1,7 @@
 /**
- * Gives the workloads `list-append`, `rw-register` and `bank` to a SQL database. A transaction counts as failed only if the database
- * refused it with an error of the user's table and then confirmed a rollback. After any other error in a step or in the commit, its
- * outcome is unknown, and the connection is closed. A transaction that may have written is never sent again.
+ * Gives the workloads `list-append`, `rw-register`, `closed-predicate` and `bank` to a SQL database. A transaction counts as failed only if
+ * the database refused it with an error of the user's table and then confirmed a rollback. After any other error in a step or in the commit,
+ * its outcome is unknown, and the connection is closed. A transaction that may have written is never sent again.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,6 +10,7 @@ import {
   type AttemptResult,
   badInput,
   type CommonError,
+  groupOfStep,
   isOperationError,
   type Json,
   type JsonObject,
@@ -17,7 +18,9 @@ import {
   type NodeId,
   type Operation,
   operationErrors,
+  type RowStep,
   type RunningCluster,
+  rowStepsOf,
   type System,
   type Transaction,
   type TransactionStep,
@@ -122,9 +125,11 @@ export function sqlDatabase<Connection>(options: SqlDatabaseOptions<Connection>)
         async attempt(connection, operation) {
           const result = await options.intercept?.(connection, operation, config);
           if (result !== undefined) return result;
-          const transaction = transactionOf(operation);
+          const transaction = transactionOf(operation) ?? rowTransactionOf(operation);
           if (transaction === undefined)
-            throw new Error(`expected an operation of list-append, rw-register or bank, got a ${operation.f} of another workload`);
+            throw new Error(
+              `expected an operation of list-append, rw-register, closed-predicate or bank, got a ${operation.f} of another workload`,
+            );
           const query: Query = (statement, ...parameters) => options.query(connection, statement, parameters);
           return runTransaction(transaction, { query, dialect: ofRun, errors: options.errors, ...settings });
         },
@@ -142,7 +147,7 @@ export function sqlDatabase<Connection>(options: SqlDatabaseOptions<Connection>)
       return { rows: rows.length, data: createHash('sha256').update(JSON.stringify(rows)).digest('hex').slice(0, 16) };
     },
     converged: sameStatus('data'),
-    operations: ['txn', 'transfer', 'read'],
+    operations: ['txn', 'predicate-txn', 'transfer', 'read'],
     defaultWorkload: 'list-append',
     otherWorkloads: ['rw-register', 'bank'],
   };
@@ -192,8 +197,18 @@ interface Session extends Settings {
   readonly errors: SqlDatabaseOptions<unknown>['errors'];
 }
 
+type SqlTransaction = Pick<Transaction, 'answer'> & { readonly steps: readonly (TransactionStep | RowStep)[] };
+
+function rowTransactionOf(operation: Operation): SqlTransaction | undefined {
+  const steps = rowStepsOf(operation);
+  return steps && { steps, answer: (results) => steps.map((step, i) => (step[0] === 'rp' ? ['rp', step[1], results[i] ?? null] : step)) };
+}
+
+/** A delete without a row would be recorded as a write that never was. */
+class MissingRow extends Error {}
+
 /** Rejects if the outcome is unknown. */
-async function runTransaction({ steps, answer }: Transaction, session: Session): Promise<AttemptResult> {
+async function runTransaction({ steps, answer }: SqlTransaction, session: Session): Promise<AttemptResult> {
   const { query, dialect, errors, isolation, statementPauseMs } = session;
   const results: Json[] = [];
   let hasBegun = false;
@@ -210,7 +225,7 @@ async function runTransaction({ steps, answer }: Transaction, session: Session):
     // Faults break connections all the time, which needs no warning. Before the first step, nothing of the operation was sent.
     if (code === 'ECONNRESET' || code === 'EPIPE') return error(hasBegun ? 'reset' : 'refused');
     const known = [code, errno, sqlState].find((each) => each !== undefined && Object.hasOwn(errors, each));
-    const meaning = known === undefined ? undefined : errors[known];
+    const meaning = cause instanceof MissingRow ? 'rolled-back' : errors[known];
     if (meaning === undefined) throw cause;
     // Some errors undo only their statement. The next `begin` would then commit the statements before it.
     await query('ROLLBACK');
@@ -220,7 +235,9 @@ async function runTransaction({ steps, answer }: Transaction, session: Session):
 }
 
 /** A value is stored as JSON, and a list as its elements, each after a comma. */
-async function runStep([f, key, value]: TransactionStep, session: Session): Promise<Json> {
+async function runStep(step: TransactionStep | RowStep, session: Session): Promise<Json> {
+  if (step[0] === 'rp' || step[0] === 'insert' || step[0] === 'delete') return runRowStep(step, session);
+  const [f, key, value] = step;
   const { query, dialect } = session;
   switch (f) {
     case 'r':
@@ -238,6 +255,22 @@ async function runStep([f, key, value]: TransactionStep, session: Session): Prom
     default:
       throw new Error(`expected a step r, w, append or add, got ${shown(f satisfies never)}`);
   }
+}
+
+async function runRowStep(step: RowStep, session: Session): Promise<Json> {
+  const { query, dialect } = session;
+  const { readWhere, remove } = dialect;
+  if (readWhere === undefined || remove === undefined)
+    throw badInput('bad-system', 'sqlDatabase: dialect: expected the statements readWhere and remove, which closed-predicate needs');
+  if (step[0] === 'rp') {
+    const group = groupOfStep(step);
+    const rows = parseQueryRows(await query(readWhere, `${group}/%`, JSON.stringify(group)));
+    return Object.fromEntries(rows.map(([key, text = '']) => [key, JSON.parse(text)]));
+  }
+  if (step[0] === 'insert') return runStep(['w', step[1], step[2]], session);
+  if ((await readKey(step[1], session)) === null) throw new MissingRow();
+  await query(remove, step[1]);
+  return null;
 }
 
 async function readKey(key: string, { query, dialect }: Session): Promise<Json> {

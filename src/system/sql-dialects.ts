@@ -17,6 +17,10 @@ export interface SqlDialect {
   readonly append: string;
   /** Returns all rows, ordered by key. */
   readonly readAll: string;
+  /** For `closed-predicate`: returns the key and the text of the rows that match. Its parameters are a pattern for the key, and the text. */
+  readonly readWhere?: string;
+  /** For `closed-predicate`: deletes the row of a key. */
+  readonly remove?: string;
   /** What an isolation level promises, if that is not the consistency level of the same name. */
   readonly promises?: Readonly<Partial<Record<IsolationLevel, ConsistencyLevel>>>;
 }
@@ -31,6 +35,8 @@ export const sqlDialects: { readonly postgresql: SqlDialect; readonly mysql: Sql
     write: 'insert into faultline (k, v) values ($1, $2) on conflict (k) do update set v = excluded.v',
     append: 'insert into faultline (k, v) values ($1, $2) on conflict (k) do update set v = faultline.v || excluded.v',
     readAll,
+    readWhere: 'select k, v from faultline where k like $1 and v = $2',
+    remove: 'delete from faultline where k = $1',
     promises: { 'read-uncommitted': 'read-committed', 'repeatable-read': 'snapshot-isolation' },
   },
   mysql: {
@@ -40,6 +46,8 @@ export const sqlDialects: { readonly postgresql: SqlDialect; readonly mysql: Sql
     write: 'insert into faultline (k, v) values (?, ?) on duplicate key update v = values(v)',
     append: 'insert into faultline (k, v) values (?, ?) on duplicate key update v = concat(v, values(v))',
     readAll,
+    readWhere: 'select k, v from faultline where k like ? and v = ?',
+    remove: 'delete from faultline where k = ?',
   },
 };
 
@@ -54,6 +62,9 @@ export function hasUsualTable(dialect: SqlDialect): boolean {
 /** The same statements for the table of an attached run. */
 export function withOwnTable(dialect: SqlDialect, keyPrefix: string | undefined): SqlDialect {
   if (keyPrefix === undefined || !hasUsualTable(dialect)) return dialect;
-  const renamed = statementNames.map((name) => [name, dialect[name].replace(TABLE, `${keyPrefix}faultline`)]);
+  const renamed = [...statementNames, 'readWhere' as const, 'remove' as const].map((name) => [
+    name,
+    dialect[name]?.replace(TABLE, `${keyPrefix}faultline`),
+  ]);
   return { ...dialect, begin: (level) => dialect.begin(level), ...Object.fromEntries(renamed) };
 }

@@ -2,8 +2,9 @@
 import { exampleOperationsLimit, type Model, type ParsedEvent } from 'porcupine-wasm';
 import { mustFitMemory } from 'porcupine-wasm/files';
 import { defined, type Finding, type Verdict } from '../../../src/core/index.ts';
+import type { Limits } from '../budget.ts';
 import { holds } from './conditions.ts';
-import { type Decision, decide, type Limits, type Refuted, type WeakLevel } from './decide.ts';
+import { type Decision, decide, type Refuted, type WeakLevel } from './decide.ts';
 import { findingOf, keyRules } from './findings.ts';
 import { KeyHistory } from './history.ts';
 

@@ -5,7 +5,8 @@
  */
 import { check } from 'porcupine-wasm';
 import type { ConsistencyLevel } from '../../../src/core/index.ts';
-import { BUDGET_MS, type Inference, infer, proofFor, STEPS_PER_MS } from '../check.ts';
+import { Budget, type Limits } from '../budget.ts';
+import { type Inference, proofFor } from '../check.ts';
 import { reduce } from '../reduce.ts';
 import type { Limit } from '../search/index.ts';
 import { asTransactions, type Translation } from './as-transactions.ts';
@@ -14,13 +15,6 @@ import { type Choices, ReadsFrom } from './reads-from.ts';
 import { KeyWords } from './words.ts';
 
 export type WeakLevel = 'causal' | 'sequential';
-
-export interface Limits {
-  readonly budgetMs?: number;
-  readonly memoryBytes?: number;
-  /** The budget counts steps, so that the result is the same on every machine. */
-  readonly isDeterministic?: boolean;
-}
 
 export type Decision =
   | { readonly verdict: 'valid' }
@@ -41,9 +35,8 @@ const transactionLevels: Readonly<Record<WeakLevel, ConsistencyLevel>> = { causa
 
 /** A stronger level proves the promised one without any choice, so it gets this share of the budget first. */
 const SHARE_OF_STRONGER = 1 / 4;
-/** Convert a time budget to work, for results that must not depend on time. */
+/** Converts a time budget to work, for results that must not depend on time. */
 const CONFIGURATIONS_PER_MS = 1000;
-const OPERATIONS_PER_MS = 100;
 /** For each check of a small part. It is counted in steps. */
 const PART_MS = 100;
 /** An example is made smaller until its checks have had this many operations in all. */
@@ -57,7 +50,7 @@ export function decide(history: KeyHistory, level: WeakLevel, limits: Limits): D
   const hasOpenReads = first.open.length > 0;
   if (hasOpenReads && first.unexplained === undefined) {
     if (isLinearizable(history, budget)) return { verdict: 'valid' };
-    const stronger = level === 'causal' ? budget.check(first, 'sequential', SHARE_OF_STRONGER) : undefined;
+    const stronger = level === 'causal' ? checkWithin(budget, first, 'sequential', SHARE_OF_STRONGER) : undefined;
     if (stronger?.inference.decisions.isProven(transactionLevels.sequential) === true) return { verdict: 'valid' };
   }
   const decision = explore(first, new Map(), level, budget);
@@ -76,7 +69,7 @@ function isLinearizable({ model, events }: KeyHistory, budget: Budget): boolean 
 function explore(readsFrom: ReadsFrom, choices: Choices, level: WeakLevel, budget: Budget): Decision {
   if (level === 'causal') readsFrom.guess();
   const { unexplained, history } = readsFrom;
-  const checked = unexplained === undefined ? budget.check(readsFrom, level) : undefined;
+  const checked = unexplained === undefined ? checkWithin(budget, readsFrom, level) : undefined;
   const examples = examplesOf(readsFrom, checked, level);
   const [best] = examples.toSorted((a, b) => a.choices.size - b.choices.size);
   if (best !== undefined) {
@@ -156,32 +149,11 @@ function violates(part: ReadsFrom, level: WeakLevel): boolean {
 }
 
 export function checkPart(part: ReadsFrom, level: WeakLevel): Checked {
-  return new Budget({ budgetMs: PART_MS + part.happened.size, isDeterministic: true }).check(part, level);
+  return checkWithin(new Budget({ budgetMs: PART_MS + part.happened.size, isDeterministic: true }), part, level);
 }
 
-class Budget {
-  readonly limits: Limits;
-  readonly #totalMs: number;
-  readonly #startMs: number;
-  #workMs = 0;
-
-  constructor(limits: Limits) {
-    this.limits = limits;
-    this.#totalMs = limits.budgetMs ?? BUDGET_MS;
-    this.#startMs = limits.isDeterministic ? 0 : performance.now();
-  }
-
-  get leftMs(): number {
-    return Math.max(0, this.#totalMs - (this.limits.isDeterministic ? this.#workMs : performance.now() - this.#startMs));
-  }
-
-  check(readsFrom: ReadsFrom, level: WeakLevel, share = 1): Checked {
-    const { isDeterministic = false } = this.limits;
-    const translation = asTransactions(readsFrom);
-    const { transactions } = translation;
-    const manner = { isDeterministic, skipsOtherLevels: true, words: new KeyWords(translation) } as const;
-    const inference = infer(transactions, transactionLevels[level], { ...this.limits, budgetMs: this.leftMs * share }, manner);
-    this.#workMs += transactions.size / OPERATIONS_PER_MS + inference.decisions.spent / STEPS_PER_MS;
-    return { translation, inference };
-  }
+function checkWithin(budget: Budget, readsFrom: ReadsFrom, level: WeakLevel, share = 1): Checked {
+  const translation = asTransactions(readsFrom);
+  const manner = { skipsOtherLevels: true, words: new KeyWords(translation) } as const;
+  return { translation, inference: budget.infer(translation.transactions, transactionLevels[level], manner, share) };
 }

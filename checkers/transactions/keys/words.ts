@@ -36,6 +36,7 @@ export function describeOperation({ events }: KeyHistory, operation: KeyOperatio
 /** `wrote x = 1`. */
 export function didChange(operation: KeyOperation): string {
   const { change } = operation;
+  if (change?.value === null) return `deleted ${keyOf(operation)}`;
   if (change?.kind === 'append') return `appended ${valueInWords(change.value)} to ${keyOf(operation)}`;
   return `wrote ${keyOf(operation)} = ${valueInWords(change?.value)}`;
 }
@@ -48,6 +49,7 @@ export function didFind({ events }: KeyHistory, reader: KeyOperation, condition:
 
 /** `#4's write of 3`. */
 export function writeInWords(history: KeyHistory, write: KeyOperation): string {
+  if (write.change?.value === null) return `${nameOf(history, write)}'s delete`;
   return `${nameOf(history, write)}'s ${write.change?.kind === 'append' ? 'append' : 'write'} of ${valueInWords(write.change?.value)}`;
 }
 

@@ -170,6 +170,8 @@ export class Decisions {
       found = attempt(new Accesses(this.analysis, this.sorted(core)), promised, steps);
       if (typeof found === 'object' && 'schedule' in found) {
         this.blocked.set(level, core);
+        // Repeatable read differs only in predicates, whose misses are then left out of the history.
+        if (level === 'serializable') this.blocked.set('repeatable-read', core);
         return 'none';
       }
     }

@@ -78,7 +78,8 @@ export class Execution implements Rules {
   private checkOpenReads(reader: number): Clause | undefined {
     const { precedence, latest } = this;
     const { accesses, graph } = precedence;
-    if (accesses.openReads.size === 0) return undefined;
+    // Below snapshot isolation, other reads of the transaction may be stale, so the present version would not explain them together.
+    if (accesses.openReads.size === 0 || !['snapshot', 'serial'].includes(precedence.visibility)) return undefined;
     const read = accesses.openReads.get(reader)?.find(({ key, fits }) => !fits(accesses.elementOf(latest[key] as number)));
     if (read === undefined) return undefined;
     const start = precedence.start(reader);

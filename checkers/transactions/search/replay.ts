@@ -30,7 +30,7 @@ export function replays(observed: Observed, { visibility, order }: Demands, sche
     times.set(transaction, time);
     const start = startedAt.get(transaction);
     if (start === NONE || (visibility !== 'snapshot' && time > start + 1)) return false;
-    const openReads = isStart ? history.openReads.get(transaction) : undefined;
+    const openReads = isStart && readsLatest ? history.openReads.get(transaction) : undefined;
     if (openReads?.some(({ key, fits }) => !fits(elementOf(lastWrite.get(key)))) === true) return false;
     for (let step = transactions.firstStep.get(transaction); step < transactions.endStep.get(transaction); step += 1) {
       const last = lastWrite.get(steps.key.get(step));

@@ -6,10 +6,12 @@ import {
   type JsonObject,
   type Operation,
   type Response,
+  rowStepsOf,
   type System,
   type Timer,
 } from '../../../src/core/index.ts';
 import { type AttemptResult, error, type HttpRequest, httpClient, ok, transactionOf, valueAfter } from '../../../src/system/index.ts';
+import { afterRanges, rangesRequest } from './ranges.ts';
 import { afterResponse, readRequest } from './transactions.ts';
 import { decode, encode, encodeJson, keyIn, type Stored } from './values.ts';
 
@@ -37,12 +39,16 @@ export const client: System['client'] = httpClient((context) => {
   const isSerializable = context.config['serializableReads'] === true;
   return {
     request(operation) {
+      const steps = rowStepsOf(operation);
+      if (steps !== undefined) return rangesRequest(steps, isSerializable);
       const transaction = transactionOf(operation);
       return transaction === undefined ? firstRequest(operation, locks, isSerializable) : readRequest(transaction, isSerializable);
     },
     result(operation, { status, body }, request): Next {
       // A request that failed may still take effect.
       if (status !== 200 || !isJsonObject(body)) return error('internal');
+      const steps = rowStepsOf(operation);
+      if (steps !== undefined) return afterRanges(steps, body, request);
       const transaction = transactionOf(operation);
       if (transaction !== undefined) return afterResponse(transaction, body, request);
       if (operation.f in ofLeases) return ofLeases[operation.f]?.(operation, body, request, locks) ?? error('internal');

@@ -43,7 +43,7 @@ export const postgres: System = defineSystem({
     if (!isJsonObject(body)) return undefined;
     return body['standby'] === true ? { role: 'standby', leads: false } : { role: 'primary', leads: true, epoch: Number(body['timeline']) };
   },
-  operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'txn', 'transfer'],
+  operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'txn', 'predicate-txn', 'transfer'],
   otherWorkloads: ['register', 'kv', 'set'],
   faults: { failover },
   defaultFaults: ['partition-isolate', 'kill', 'pause', 'failover', 'power-cut'],

@@ -17,7 +17,7 @@ export function atKeyLevel(checkers: readonly string[], level: KeyLevel): string
 export function atNamedLevel(checkers: readonly string[], level: string, workload: Pick<Workload, 'name' | 'model'>): string[] {
   const fits = level === 'linearizable' || hasKeyLevels(workload);
   if (isKeyLevel(level) && fits && checkers.some((name) => keyCheckers.includes(name))) return atKeyLevel(checkers, level);
-  const ofTransactions = 'list-append, rw-register, bank';
+  const ofTransactions = 'list-append, rw-register, closed-predicate, bank';
   const workloads = level === 'causal' ? `register, kv, ${ofTransactions}` : isKeyLevel(level) ? 'register, kv' : ofTransactions;
   const got = isKeyLevel(level) && hasKeyLevels(workload) ? `only the checkers ${checkers.join(', ')}` : `"${workload.name}"`;
   throw badInput('no-transactions', `consistency ${level}: expected a workload that is checked against a level (${workloads}), got ${got}`);

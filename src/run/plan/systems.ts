@@ -235,7 +235,7 @@ export function servicesInSimulation({ services }: ResolvedSystem): Application[
  * The workloads of transactions, and their checkers. Users' modules had such names before Faultline did, so a module's own workload or
  * checker of one of these names replaces Faultline's.
  */
-export const transactionNames: readonly string[] = ['list-append', 'rw-register', 'bank'];
+export const transactionNames: readonly string[] = ['list-append', 'rw-register', 'closed-predicate', 'bank'];
 
 const replaceableWorkloads: readonly string[] = [...transactionNames, 'watch'];
 const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants', 'sequential-consistency', 'causal-consistency'];
