@@ -1,5 +1,5 @@
 /**
- * npm run bench -- checker [--histories DIR --only ID,files,transactions,registers,eventual,memory,edn,table,start --scale 0.01]: measures the checker, each row in its own process.
+ * npm run bench -- checker [--histories DIR --only ID,files,transactions,registers,levels,eventual,memory,edn,table,start --scale 0.01]: measures the checker, each row in its own process.
  * DIR has the test data of Porcupine (etcd_NNN.log, cNN-ok.txt, cNN-bad.txt), possibly in a subfolder `porcupine`. Without it, those rows
  * are skipped with a note. All other histories are generated; `--scale` multiplies their length and the number of repetitions.
  * The figures are medians of the check alone, unless a row says otherwise.
@@ -12,6 +12,7 @@ import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { tsImport } from 'tsx/esm/api';
 import { printEdn } from './checker-edn.mjs';
 import { printEventual } from './checker-eventual.mjs';
 import { hardRows } from './checker-hard-rows.mjs';
@@ -56,6 +57,8 @@ async function report() {
     if (isChosen('files')) printFiles(folder);
     printTransactions(folder, scaled(1_000_000), isChosen);
     printRegisters(folder, scaled(100_000), isChosen);
+    if (['sequential', 'causal', 'predicates'].some((id) => isChosen(`levels-${id}`)))
+      (await tsImport('./checker-levels.ts', import.meta.url)).printLevels(folder, scaled(100_000), isChosen);
     printEventual(folder, scaled(1_000_000), isChosen);
     for (const count of [100_000, 1_000_000]) printEdn(folder, scaled(count), isChosen);
     if (isChosen('table')) printTable();

@@ -97,7 +97,7 @@ export const otherRuns: Readonly<Record<string, TinyRun>> = {
   sharding: { args: ['--keys=500', '--groups=3', '--seeds=1'], prints: /\| 2 to 3 \| \d+ \|.*seeds 1 to 1: /s },
   comparisons: { args: ['--seeds=1', '--svg={dir}/waiting.svg'], prints: /dead for 8 s: participants wait for [\d.]+ s/ },
   checker: {
-    args: ['--scale=0.01', '--only=3a,3b,4a,7-5r,8-no,9-queue2k,files,transactions,registers,eventual,edn-bank,start'],
+    args: ['--scale=0.01', '--only=3a,3b,4a,7-5r,8-no,9-queue2k,files,transactions,registers,levels,eventual,edn-bank,start'],
     prints: /\| 6b \| importing/,
   },
   size: { args: [], prints: /^all +\d+ files +\d+ lines/m },

@@ -1,4 +1,4 @@
-/** Many stores allow stale reads on purpose. So a run that has only such findings also says whether its history is still sequential. */
+/** Many stores allow stale reads on purpose. So the finding of one also says whether the history is still sequential. */
 import { type Checker, type CheckerResult, type Finding, isJsonObject } from '../src/core/index.ts';
 import { checkRunOfKeys } from './transactions/index.ts';
 
@@ -12,11 +12,11 @@ export function withNoteOnStaleReads(checker: Checker): Checker {
     open(context) {
       const session = checker.open(context);
       const addNote = (result: CheckerResult): CheckerResult => {
-        const [first, ...others] = result.findings;
         const isShort = context.recorded !== undefined && context.recorded.length <= EVENTS_MAX;
-        if (first === undefined || !isShort || !result.findings.every(isStaleRead)) return result;
+        if (!isShort || !result.findings.some(isStaleRead)) return result;
         const note = describe(checkRunOfKeys(context, 'sequential', BUDGET_MS));
-        return note === undefined ? result : { ...result, findings: [{ ...first, note }, ...others] };
+        const withNote = (finding: Finding): Finding => (note !== undefined && isStaleRead(finding) ? { ...finding, note } : finding);
+        return { ...result, findings: result.findings.map(withNote) };
       };
       return {
         history: (event) => session.history(event),

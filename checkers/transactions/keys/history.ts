@@ -111,18 +111,20 @@ export class KeyHistory {
     const { invoke, complete, invocation } = call;
     const recorded = asOperation(call);
     const key = getOrInsert(this.keys, invocation.key ?? '', () => emptyKey(invocation.key ?? ''));
-    const common = { id: operations.length, key, process: Number(invocation.process), invoke, complete };
+    const operationWith = (change: Change | undefined, conditions: Condition[], isUnknown: boolean): KeyOperation => {
+      const process = Number(invocation.process);
+      return { id: operations.length, key, process, invoke, complete, isUnknown, conditions, change, observations: [] };
+    };
     if (recorded.outcome === 'fail') {
-      const asked = model.interpret?.({ ...recorded, outcome: 'unknown' });
+      const asked = model.interpret?.({ f: recorded.f, input: recorded.input, value: recorded.input, outcome: 'unknown' });
       const change = asked && changeOf(model.effect?.(asked));
-      if (change !== undefined) this.failedWrites.push({ ...common, isUnknown: false, conditions: [], change, observations: [] });
+      if (change !== undefined) this.failedWrites.push(operationWith(change, [], false));
     }
     const candidate = asCandidate(model, call, recorded);
     if (candidate === undefined) return;
     const effect = model.effect?.(candidate.operation);
     const change = changeOf(effect);
-    const conditions = conditionsOf(effect, recorded.seen);
-    const operation = { ...common, isUnknown: candidate.unknown, conditions, change, observations: [] };
+    const operation = operationWith(change, conditionsOf(effect, recorded.seen), candidate.unknown);
     operations.push(operation);
     if (change === undefined) return;
     key.writes.push(operation);

@@ -4,10 +4,10 @@ import { NONE } from '../columns.ts';
 import { isAntiDependency } from '../cycles.ts';
 import { citedSteps } from '../explain.ts';
 import { keyInWords, plain, type Words } from '../words.ts';
-import type { RegisterStep, Sightings, Translation } from './as-registers.ts';
+import type { RegisterStep, Translation } from './as-registers.ts';
 import type { Row, RowTransaction, Version } from './history.ts';
 import { matches } from './predicate.ts';
-import { initialOf, knownOrderOf, type Sighting } from './sightings.ts';
+import { initialOf, knownOrderOf, type Sighting, type Sightings } from './sightings.ts';
 
 interface Seen {
   readonly reader: RowTransaction;

@@ -9,13 +9,10 @@ import type { Json } from '../../../src/core/index.ts';
 import { NONE } from '../columns.ts';
 import { hasCommitted, TransactionHistory } from '../history.ts';
 import type { Row, RowHistory, RowTransaction, Version } from './history.ts';
-import { initialOf, knownOrderOf, type Sighting } from './sightings.ts';
+import { initialOf, knownOrderOf, type Sighting, type Sightings } from './sightings.ts';
 
 /** For sightings with several candidates. */
 export type Choices = ReadonlyMap<Sighting, Version | undefined>;
-
-/** The sightings of each transaction, by step. */
-export type Sightings = ReadonlyMap<RowTransaction, readonly (readonly Sighting[])[]>;
 
 /** A step on a register, and the step on rows that it comes from. */
 export interface RegisterStep {
@@ -41,8 +38,8 @@ export interface Translation {
   readonly open: readonly OpenSighting[];
 }
 
-/** Nobody writes this register. A predicate read begins with a read of it, so that it has a step even if it concerns no row. */
-const EMPTY_REGISTER = -1;
+/** Nobody writes this register. Each read begins with this step, so that it has one even if it concerns no row. */
+const EMPTY_READ = ['r', -1, null] as const;
 /** Stands for a value that nobody wrote. */
 const UNWRITTEN = -1;
 
@@ -103,15 +100,15 @@ class StepPlan {
     const steps: RegisterStep[] = [];
     const written = new Set<Row>();
     for (const [origin, step] of transaction.steps.entries()) {
-      const common = { transaction, origin };
       if (step.f === 'r' || step.f === 'rp') {
-        steps.push({ ...common, role: 'lead', json: ['r', EMPTY_REGISTER, null] }, ...(reads?.[origin] ?? []));
+        steps.push({ transaction, origin, role: 'lead', json: EMPTY_READ });
+        for (const read of reads?.[origin] ?? []) steps.push(read);
         continue;
       }
       const { row, id } = step.version;
       const implied = isCommitted && !written.has(row) ? impliedRead(row, transaction) : undefined;
-      if (implied !== undefined) steps.push({ ...common, role: 'implied', json: implied });
-      steps.push({ ...common, role: 'lead', json: ['w', row.name, id] });
+      if (implied !== undefined) steps.push({ transaction, origin, role: 'implied', json: implied });
+      steps.push({ transaction, origin, role: 'lead', json: ['w', row.name, id] });
       written.add(row);
     }
     const origin = transaction.steps.length - 1;

@@ -10,9 +10,9 @@ import { conclude, type Inference, type TransactionCheck } from '../check.ts';
 import { implies, strongest } from '../levels.ts';
 import { keyInWords } from '../words.ts';
 import { anomaliesOfRows, withPredicateRule } from './anomalies.ts';
-import { asRegisters, type Choices, type OpenSighting, type Sightings, type Translation } from './as-registers.ts';
+import { asRegisters, type Choices, type OpenSighting, type Translation } from './as-registers.ts';
 import type { RowHistory } from './history.ts';
-import { sightingsOf } from './sightings.ts';
+import { type Sightings, sightingsOf } from './sightings.ts';
 import { RowWords } from './words.ts';
 
 /** A sighting, its step and its edges, estimated. */
@@ -34,9 +34,7 @@ export function checkRows(history: RowHistory, level: ConsistencyLevel, limits: 
   const sightingCount = rowsOfReads.reduce((sum, count) => sum + count, 0);
   if (sightingCount * BYTES_PER_SIGHTING > (limits.memoryBytes ?? MEMORY_BYTES)) return tooLarge(history, level, sightingCount);
   mustFitMemory(sightingCount * BYTES_PER_SIGHTING);
-  const sightings = new Map(
-    history.transactions.filter(({ outcome }) => outcome === 'ok').map((each) => [each, sightingsOf(history, each)]),
-  );
+  const sightings = sightingsOf(history);
   const search = new Search(history, sightings, level, limits);
   const first = search.check(new Map());
   const decided = search.decide(first);
@@ -64,7 +62,9 @@ class Search {
     const words = new RowWords(translation);
     const inference = this.#budget.infer(translation.registers, this.#level, {
       words,
-      known: anomaliesOfRows(this.#sightings, translation, words),
+      known: anomaliesOfRows(this.#sightings, translation, words).filter(
+        ({ rule }) => rule !== 'predicate-read-miss' || countsMisses(this.#level),
+      ),
       ...(countsMisses(this.#level) && { rename: (anomaly) => withPredicateRule(anomaly, translation) }),
       ...(choices.size > 0 && { skipsOtherLevels: true }),
     });

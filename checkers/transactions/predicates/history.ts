@@ -3,6 +3,7 @@
  * read lacks also says something: the read saw a version of it that does not match.
  */
 import { canonical, equal, words } from 'porcupine-wasm';
+import { Numbering } from 'porcupine-wasm/internal/reading';
 import { addTo, getOrInsert, isJsonObject, type Json } from '../../../src/core/index.ts';
 import { excerpt, RuleError, type TransactionEvent } from '../history.ts';
 import { isSamePredicate, matches, type Predicate, parsePredicate } from './predicate.ts';
@@ -59,7 +60,8 @@ export class RowHistory {
   readonly rows: Map<string, Row> = new Map();
   readonly versions: Version[] = [];
   readonly #open = new Map<number, RowTransaction>();
-  readonly #rowsByValue = new Map<string, Row[]>();
+  readonly #values = new Numbering();
+  readonly #rowsByValue = new Map<number, Row[]>();
   readonly #rowsByPredicate = new Map<string, readonly Row[]>();
   #finalFrom: number | undefined;
   #eventCount = 0;
@@ -80,7 +82,7 @@ export class RowHistory {
 
   /** The rows that have a version which matches. The others are absent from every answer. Call it only after the last event. */
   rowsOf(predicate: Predicate): readonly Row[] {
-    if (predicate.kind === '=') return this.#rowsByValue.get(canonical(predicate.value)) ?? [];
+    if (predicate.kind === '=') return this.#rowsByValue.get(this.#values.of(predicate.value)) ?? [];
     return getOrInsert(this.#rowsByPredicate, canonical(predicate.written), () =>
       [...this.rows.values()].filter(({ versions }) => versions.some(({ value }) => matches(predicate, value))),
     );
@@ -94,8 +96,16 @@ export class RowHistory {
     const last = transactions.at(-1);
     const overlaps = last !== undefined && (isInit ? !last.isInit : last.isInit && this.#open.size > 0);
     if (overlaps) this.#refuse('bad-operation', 'expected each init to end before the first transaction begins');
-    const common = { id: transactions.length, process, isInit, invoke: events.length, finalFrom: this.#finalFrom };
-    const transaction: RowTransaction = { ...common, steps: [], complete: undefined, outcome: 'open' };
+    const transaction: RowTransaction = {
+      id: transactions.length,
+      process,
+      isInit,
+      steps: [],
+      invoke: events.length,
+      complete: undefined,
+      outcome: 'open',
+      finalFrom: this.#finalFrom,
+    };
     transactions.push(transaction);
     this.#open.set(process, transaction);
     this.#addSteps(transaction, value);
@@ -150,7 +160,7 @@ export class RowHistory {
     const version = { id: this.versions.length, row, writer, value, isLast: true };
     this.versions.push(version);
     row.versions.push(version);
-    if (value !== null) addTo(this.#rowsByValue, canonical(value), row);
+    if (value !== null) addTo(this.#rowsByValue, this.#values.of(value), row);
     return version;
   }
 
@@ -188,7 +198,7 @@ export class RowHistory {
     if (typeof given !== 'string' && typeof given !== 'number')
       this.#refuse('bad-operation', `expected the key of a row to be a text or a number, got ${excerpt(given)}`);
     const name = String(given);
-    return getOrInsert(this.rows, name, () => ({ name, versions: [] }));
+    return this.rows.get(name) ?? getOrInsert(this.rows, name, () => ({ name, versions: [] }));
   }
 
   #placeOf({ invoke }: RowTransaction): string {

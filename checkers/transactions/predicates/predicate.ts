@@ -1,5 +1,5 @@
 /** Elle's predicates on the value of a row: `true`, `["=", value]` and `["mod", divisor, remainder]`. */
-import { canonical, equal } from 'porcupine-wasm';
+import { equal } from 'porcupine-wasm';
 import type { Json } from '../../../src/core/index.ts';
 import { plain } from '../words.ts';
 
@@ -29,7 +29,7 @@ export function matches(predicate: Predicate, value: Json): boolean {
 }
 
 export function isSamePredicate(a: Predicate, b: Predicate): boolean {
-  return canonical(a.written) === canonical(b.written);
+  return a.kind === '=' && b.kind === '=' ? equal(a.value, b.value) : a.kind === b.kind && String(a.written) === String(b.written);
 }
 
 /** `the rows where value = 2`. */

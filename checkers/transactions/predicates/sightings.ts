@@ -1,7 +1,7 @@
 /** What each read says about each row: the versions that it can have seen. */
 import { equal } from 'porcupine-wasm';
 import type { Json } from '../../../src/core/index.ts';
-import type { Row, RowHistory, RowStep, RowTransaction, Version } from './history.ts';
+import type { Row, RowHistory, RowTransaction, Version } from './history.ts';
 import { matches } from './predicate.ts';
 
 export interface Sighting {
@@ -14,25 +14,49 @@ export interface Sighting {
   readonly isSpecial: boolean;
 }
 
-/** By step; empty for a write. */
-export function sightingsOf(history: RowHistory, reader: RowTransaction): Sighting[][] {
+/** The sightings of each transaction that ended `ok`, by step. */
+export type Sightings = ReadonlyMap<RowTransaction, readonly (readonly Sighting[])[]>;
+
+const none: readonly Sighting[] = [];
+
+export function sightingsOf(history: RowHistory): Sightings {
+  const shared = new SharedSightings();
+  const answered = history.transactions.filter(({ outcome }) => outcome === 'ok');
+  return new Map(answered.map((reader) => [reader, sightingsBy(reader, history, shared)]));
+}
+
+function sightingsBy(reader: RowTransaction, history: RowHistory, shared: SharedSightings): (readonly Sighting[])[] {
   const own = new Map<Row, Version>();
   return reader.steps.map((step) => {
-    if (step.f !== 'r' && step.f !== 'rp') own.set(step.version.row, step.version);
     if (step.f === 'r') return [sight(reader, step.row, step.value ?? null, (value) => value === null, own.get(step.row))];
-    return step.f === 'rp' ? sightRows(history, reader, step, own) : [];
+    if (step.f !== 'rp') {
+      own.set(step.version.row, step.version);
+      return none;
+    }
+    const { predicate, found = new Map<Row, Json>() } = step;
+    const isAbsent = (value: Json): boolean => !matches(predicate, value);
+    const sightings: Sighting[] = [];
+    for (const [row, value] of found) sightings.push(shared.of(sight(reader, row, value, isAbsent, own.get(row))));
+    for (const row of history.rowsOf(predicate)) {
+      if (found.has(row) || row.versions.every(({ writer, value }) => writer.outcome === 'fail' || isAbsent(value))) continue;
+      sightings.push(shared.of(sight(reader, row, null, isAbsent, own.get(row))));
+    }
+    return sightings;
   });
 }
 
-function sightRows(history: RowHistory, reader: RowTransaction, step: RowStep & { f: 'rp' }, own: ReadonlyMap<Row, Version>): Sighting[] {
-  const { predicate, found = new Map<Row, Json>() } = step;
-  const isAbsent = (value: Json): boolean => !matches(predicate, value);
-  const sightings = [...found].map(([row, value]) => sight(reader, row, value, isAbsent, own.get(row)));
-  for (const row of history.rowsOf(predicate)) {
-    const couldMatch = row.versions.some(({ writer, value }) => writer.outcome !== 'fail' && !isAbsent(value));
-    if (couldMatch && !found.has(row)) sightings.push(sight(reader, row, null, isAbsent, own.get(row)));
+/** Many reads say the same about a row, and a long history has millions of them. One with several candidates stays apart, for its choice. */
+class SharedSightings {
+  readonly #known = new Map<Version | Row, Sighting>();
+
+  of(sighting: Sighting): Sighting {
+    const { row, value, candidates, isSpecial } = sighting;
+    if (isSpecial || candidates.length !== 1) return sighting;
+    const known = this.#known.get(candidates[0] ?? row);
+    if (known?.value === value) return known;
+    this.#known.set(candidates[0] ?? row, sighting);
+    return sighting;
   }
-  return sightings;
 }
 
 function sight(reader: RowTransaction, row: Row, value: Json, isAbsent: (value: Json) => boolean, own: Version | undefined): Sighting {

@@ -1,0 +1,48 @@
+/** Sequential and causal consistency in simulated runs, suites and stored runs. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { runCli } from '../support/test-cli.ts';
+import { GoalSystems } from './test-systems.ts';
+
+const systems = new GoalSystems();
+afterAll(() => systems.remove());
+
+const simulated = ['--world', 'simulated', '--seed', '1'];
+
+it('passes reads at followers as sequential and causal, and finds them not linearizable', async () => {
+  const { verdict, stdout } = await systems.run('--plan', 'follower-reads', ...simulated);
+  expect([verdict.outcome, verdict.results['linearizability']]).toEqual(['pass', undefined]);
+  expect(stdout).toContain('PASS  Sequentially consistent');
+  const atLevel = (level: string) => runCli(systems.folder, 'check', 'results/latest', '--consistency', level);
+  expect(await atLevel('causal')).toMatchObject({ code: 0, stdout: expect.stringContaining('Causally consistent') });
+  expect(await atLevel('linearizable')).toMatchObject({ code: 1, stdout: expect.stringContaining('still sequentially consistent') });
+  expect((await systems.run('results/latest/plan.json')).verdict.digest).toBe(verdict.digest);
+});
+
+it('fails the control, and shrinks it', async () => {
+  const { verdict } = await systems.run('--plan', 'follower-reads-without-index', ...simulated);
+  expect(verdict.results['sequential-consistency']?.findings.map(({ rule }) => rule)).toContain('read-your-writes');
+  expect((await runCli(systems.folder, 'check', 'results/latest', '--consistency', 'linearizable')).stdout).toContain('not sequentially');
+  expect((await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '5s')).code).toBe(0);
+});
+
+it.each([
+  [{}, 'sequential-consistency'],
+  [{ consistency: 'causal' }, 'causal-consistency'],
+  [{ checkers: ['linearizability'] }, 'linearizability'],
+  [{ workload: 'set' }, 'linearizability'],
+])('chooses the checker of a suite with %j', async (more, checker) => {
+  const suite = { name: 'reads', system: 'raft', config: { reads: 'session' }, workload: 'kv', timeLimit: '1s', ...more };
+  writeFileSync(join(systems.folder, 'reads.yaml'), JSON.stringify(suite));
+  const { plan } = await systems.run('reads.yaml', ...simulated);
+  expect(plan.checkers.filter((name) => /consistency|linearizability/.test(name))).toEqual([checker]);
+});
+
+it.each([
+  ['set', 'sequential', 'expected a workload that is checked against a level (register, kv)'],
+  ['list-append', 'sequential', 'for transactions, use strong-session-serializable'],
+])('refuses the workload %s at %s', async (workload, level, message) => {
+  const { code, stderr } = await runCli(systems.folder, 'run', '--workload', workload, '--consistency', level, ...simulated);
+  expect([code, stderr]).toEqual([254, expect.stringContaining(message)]);
+});
