@@ -4,6 +4,7 @@ import type { HistoryFileOptions } from './index.ts';
 import type { ModelName } from './porcupine-wasm/src/testing/brute-force.ts';
 import { randomHistory as objectHistory, randomFrom } from './porcupine-wasm/src/testing/random-history.ts';
 import { bankExample, counterExample, Dice, kafkaExample, queueExample, setExample, watchExample } from './test-oracles.ts';
+import { eventsOfExample, oracleLevels, randomExample } from './transactions/predicates/test-oracle.ts';
 import { blindHistory, drawsOf, eventsOf, randomHistory } from './transactions/test-histories.ts';
 
 export type Event = Readonly<Record<string, unknown>>;
@@ -32,6 +33,9 @@ function anySampleOf(model: string, seed: number): { readonly events: readonly o
     const isList = model === 'list-append';
     const history = seed % 2 === 0 ? randomHistory(drawsOf(seed), isList, seed % 4 === 0) : blindHistory(drawsOf(seed), isList);
     return { events: eventsOf(history), options: { consistency: dice.item(levels) } };
+  }
+  if (model === 'closed-predicate') {
+    return { events: eventsOfExample(randomExample(drawsOf(seed))), options: { consistency: dice.item(oracleLevels) } };
   }
   if (model === 'set-full' || model === 'broadcast') return setExample(dice);
   if (model === 'pn-counter') return counterExample(dice);

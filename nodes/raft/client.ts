@@ -1,4 +1,4 @@
-/** How the clients of the reference store read. Nodes serve all three ways at any time, so the setting `reads` concerns only the clients. */
+/** How the clients of the reference store read. Nodes serve all three ways at any time, so the setting `readMode` concerns only the clients. */
 import {
   badInput,
   type Client,
@@ -13,10 +13,10 @@ import { createKeyValueClient } from '../../src/state-machine/index.ts';
 /** `session`: a node answers by itself once it has applied all that the client has seen. `stale`: it answers at once. */
 const ways = ['linearizable', 'session', 'stale'] as const;
 
-export function wayOfReading({ reads = 'linearizable' }: JsonObject): (typeof ways)[number] {
-  const way = ways.find((each) => each === reads);
+export function wayOfReading({ readMode = 'linearizable' }: JsonObject): (typeof ways)[number] {
+  const way = ways.find((each) => each === readMode);
   if (way !== undefined) return way;
-  throw badInput('bad-config', `system config: reads: expected one of ${ways.join(', ')}, got ${JSON.stringify(reads)}`);
+  throw badInput('bad-config', `system config: readMode: expected one of ${ways.join(', ')}, got ${JSON.stringify(readMode)}`);
 }
 
 export function createRaftClient(context: ClientContext): Client {

@@ -19,12 +19,12 @@ export const raftPlans: Readonly<Record<string, DirectedPlan>> = {
     ...partitionedFollowers,
     description:
       "Each node answers reads by itself, once it has applied the client's last index. That is sequential, and not linearizable.",
-    config: { reads: 'session' },
+    config: { readMode: 'session' },
   },
   'follower-reads-without-index': {
     ...partitionedFollowers,
     description: 'The control: nodes answer reads at once, so clients miss their own writes.',
-    config: { reads: 'stale' },
+    config: { readMode: 'stale' },
   },
   'stale-read': {
     description: 'The leader is partitioned twice, but some clients still reach it: its answers are stale.',

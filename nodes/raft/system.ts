@@ -46,7 +46,7 @@ const described = defineSystem({
   plans: raftPlans,
   commands: raftCommands,
   faults: raftFaults,
-  config: { ...defaultSettings, reads: 'linearizable' },
+  config: { ...defaultSettings, readMode: 'linearizable' },
   client: createRaftClient,
   keyConsistency: (settings) => (wayOfReading(settings) === 'linearizable' ? 'linearizable' : 'sequential'),
   otherWorkloads: keyValueWorkloads,

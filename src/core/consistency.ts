@@ -77,7 +77,7 @@ export function parseAnyLevel(text: unknown, where: string): ConsistencyLevel | 
   throw badInput('unknown-consistency', `${where}: expected ${expected}, got "${String(text)}"`);
 }
 
-export function isTransactionLevel(level: string): level is ConsistencyLevel {
+function isTransactionLevel(level: string): level is ConsistencyLevel {
   return consistencyLevels.some((known) => known === level);
 }
 

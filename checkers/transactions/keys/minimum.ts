@@ -1,10 +1,13 @@
 /** The operations that a violation needs, as a history that is invalid by itself. */
+import type { ParsedEvent } from 'porcupine-wasm';
+import type { MinimalTransactions } from '../minimize.ts';
 import type { KeyCheck } from './check.ts';
 import type { KeyHistory, KeyOperation, Observation } from './history.ts';
-import type { CheckedKeys } from './recorded.ts';
 import { describeOperation, nameOf } from './words.ts';
 
-export function minimumOf({ history, decision }: KeyCheck, originalOperations: number, lines?: readonly number[]): CheckedKeys['minimum'] {
+export type MinimalKeys = Omit<MinimalTransactions, 'events'> & { readonly events: readonly ParsedEvent[] };
+
+export function minimumOf({ history, decision }: KeyCheck, originalOperations: number, lines?: readonly number[]): MinimalKeys | undefined {
   if (decision.verdict !== 'invalid') return undefined;
   const [example] = decision.examples;
   const hasNoChoice = example !== undefined && decision.examples.every(({ choices }) => choices.size === 0);

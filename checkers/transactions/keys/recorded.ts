@@ -4,10 +4,9 @@ import { freeMemoryBytes } from 'porcupine-wasm/files';
 import { checkObjectEvents } from 'porcupine-wasm/internal/reading';
 import { defined, type Finding, type JsonObject, roundMs, type Verdict } from '../../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from '../../recorded/index.ts';
-import type { MinimalTransactions } from '../minimize.ts';
 import { checkKeys, type KeyCheck } from './check.ts';
 import type { WeakLevel } from './decide.ts';
-import { minimumOf } from './minimum.ts';
+import { type MinimalKeys, minimumOf } from './minimum.ts';
 
 export interface CheckedKeys {
   readonly model: string;
@@ -17,7 +16,7 @@ export interface CheckedKeys {
   readonly operations: number;
   readonly ms: number;
   readonly findings: readonly Finding[];
-  readonly minimum?: Omit<MinimalTransactions, 'events'> & { readonly events: readonly ParsedEvent[] };
+  readonly minimum?: MinimalKeys;
   readonly warnings: readonly string[];
   readonly data: JsonObject;
 }

@@ -14,7 +14,7 @@ export function keyOf({ key }: KeyOperation): string {
   return key.name === '' ? 'the register' : keyInWords(key.name);
 }
 
-export function valueInWords(value: unknown): string {
+function valueInWords(value: unknown): string {
   return value === null || value === undefined ? 'nil' : plain(value as Json);
 }
 

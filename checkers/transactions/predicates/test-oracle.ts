@@ -10,7 +10,7 @@ type Predicate = true | ['=', number] | ['mod', number, number];
 type Rows = Record<string, number>;
 type Step = ['insert' | 'w', string, number] | ['delete', string, null] | ['r', string, number | null] | ['rp', Predicate, Rows | null];
 
-export interface Transaction {
+interface Transaction {
   process: number;
   outcome: 'ok' | 'fail' | 'info';
   invoke: number;

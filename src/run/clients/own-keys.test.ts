@@ -12,6 +12,8 @@ import {
   type OperationKind,
   otherKeys,
   type ResolvedSystem,
+  type RowStep,
+  rowStepsOf,
   type SystemCatalog,
   transactionOf,
   type Workload,
@@ -75,12 +77,26 @@ class Store {
       for (const [each, written] of writes) this.#values.set(each, written);
       return { type: 'ok', value: answer };
     }
+    const rowSteps = rowStepsOf(operation);
+    if (rowSteps !== undefined) return { type: 'ok', value: rowSteps.map((step) => this.#answerStep(step)) };
     if (key === undefined)
       return { type: 'ok', value: f === 'list' ? { revision: 1, entries: [...this.#changes] } : { events: [...this.#changes] } };
     this.touched.add(key);
     if (f === 'txn') for (const [, each] of value as [string, string][]) this.touched.add(each);
     this.#changes.push([this.#changes.length + 1, key, value]);
     return { type: 'ok', value };
+  }
+
+  #answerStep(step: RowStep): Json {
+    if (step[0] === 'rp') {
+      const [, group] = step[1];
+      this.touched.add(group);
+      return ['rp', step[1], Object.fromEntries([...this.#values].filter(([, value]) => value === group))];
+    }
+    this.touched.add(step[1]);
+    if (step[0] === 'insert') this.#values.set(step[1], step[2]);
+    else this.#values.delete(step[1]);
+    return step;
   }
 }
 

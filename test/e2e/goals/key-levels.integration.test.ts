@@ -33,7 +33,7 @@ it.each([
   [{ checkers: ['linearizability'] }, 'linearizability'],
   [{ workload: 'set' }, 'linearizability'],
 ])('chooses the checker of a suite with %j', async (more, checker) => {
-  const suite = { name: 'reads', system: 'raft', config: { reads: 'session' }, workload: 'kv', timeLimit: '1s', ...more };
+  const suite = { name: 'reads', system: 'raft', config: { readMode: 'session' }, workload: 'kv', timeLimit: '1s', ...more };
   writeFileSync(join(systems.folder, 'reads.yaml'), JSON.stringify(suite));
   const { plan } = await systems.run('reads.yaml', ...simulated);
   expect(plan.checkers.filter((name) => /consistency|linearizability/.test(name))).toEqual([checker]);
