@@ -4,9 +4,10 @@ import { NONE } from '../columns.ts';
 import { isAntiDependency } from '../cycles.ts';
 import { citedSteps } from '../explain.ts';
 import { keyInWords, plain, type Words } from '../words.ts';
-import type { RegisterStep, Translation } from './as-registers.ts';
+import type { Translation } from './as-registers.ts';
 import type { Row, RowTransaction, Version } from './history.ts';
 import { matches } from './predicate.ts';
+import type { RegisterStep } from './register-steps.ts';
 import { initialOf, knownOrderOf, type Sighting, type Sightings } from './sightings.ts';
 
 interface Seen {
@@ -16,10 +17,10 @@ interface Seen {
 }
 
 /** One example of each. */
-export function anomaliesOfRows(sightings: Sightings, { steps }: Translation, words: Words): Anomaly[] {
+export function anomaliesOfRows(sightings: Sightings, { registers, steps }: Translation, words: Words): Anomaly[] {
   const { mismatch, miss, lost } = findExamples(sightings);
   const leadOf = (transaction: RowTransaction, origin: number): number =>
-    steps.findIndex((step) => step.transaction === transaction && step.origin === origin && step.role === 'lead');
+    registers.stepsOf(transaction.id).find((step) => steps.at(step).origin === origin && steps.at(step).role === 'lead') ?? NONE;
   const writeOf = (version: Version | undefined): number =>
     version
       ? leadOf(
@@ -51,9 +52,9 @@ function findExamples(sightings: Sightings): Partial<Record<'mismatch' | 'miss' 
   const examples: Partial<Record<'mismatch' | 'miss', Seen>> = {};
   const lacking = new Map<Row, Seen>();
   const kept = new Set<Row>();
-  for (const [reader, ofSteps] of sightings) {
+  for (const reader of sightings.readers) {
     for (const [origin, step] of reader.steps.entries()) {
-      for (const sighting of ofSteps[origin] ?? []) {
+      for (const sighting of sightings.of(reader, origin)) {
         const { row, value, candidates } = sighting;
         if (step.f === 'rp' && value !== null && !matches(step.predicate, value)) examples.mismatch ??= { reader, origin, sighting };
         if (step.f === 'rp' && value === null && candidates.length === 0) examples.miss ??= { reader, origin, sighting };
@@ -84,10 +85,10 @@ export function withPredicateRule(anomaly: Anomaly, { registers, steps }: Transl
   const { links = [], cases = [], support = [] } = anomaly;
   const misses = [...links, ...cases.flatMap((each) => each.links)].filter(isAntiDependency).map(({ fromStep }) => fromStep);
   const reads = misses.length > 0 ? misses : [...citedSteps(anomaly), ...support.flatMap((each) => registers.stepsOf(each))];
-  const rule = reads.some((read) => isPredicateRead(steps[read])) ? ruleWithPredicate[anomaly.rule] : undefined;
+  const rule = reads.some((read) => isPredicateRead(steps.at(read))) ? ruleWithPredicate[anomaly.rule] : undefined;
   return rule === undefined ? anomaly : { ...anomaly, rule };
 }
 
-function isPredicateRead(step: RegisterStep | undefined): boolean {
-  return step?.role === 'row' && step.transaction.steps[step.origin]?.f === 'rp';
+function isPredicateRead(step: RegisterStep): boolean {
+  return step.role === 'row' && step.transaction.steps[step.origin]?.f === 'rp';
 }

@@ -8,21 +8,15 @@
 import type { Json } from '../../../src/core/index.ts';
 import { NONE } from '../columns.ts';
 import { hasCommitted, TransactionHistory } from '../history.ts';
-import type { Row, RowHistory, RowTransaction, Version } from './history.ts';
+import type { Row, RowHistory, RowStep, RowTransaction, Version } from './history.ts';
+import { type RegisterStep, RegisterSteps } from './register-steps.ts';
 import { initialOf, knownOrderOf, type Sighting, type Sightings } from './sightings.ts';
 
 /** For sightings with several candidates. */
 export type Choices = ReadonlyMap<Sighting, Version | undefined>;
 
-/** A step on a register, and the step on rows that it comes from. */
-export interface RegisterStep {
-  readonly transaction: RowTransaction;
-  readonly origin: number;
-  /** `lead`: it stands for its origin in a finding. `implied`: a write needs what it reads. `flow`: it writes the hidden register. */
-  readonly role: 'lead' | 'row' | 'implied' | 'flow';
-  readonly sighting?: Sighting;
-  readonly json: readonly [f: 'r' | 'w', key: string | number, value: Json];
-}
+/** The register of a row has the row's number. The hidden ones follow. */
+type Step = readonly [f: 'r' | 'w', register: number, value: Json];
 
 export interface OpenSighting {
   readonly reader: RowTransaction;
@@ -34,7 +28,7 @@ export interface OpenSighting {
 export interface Translation {
   readonly registers: TransactionHistory;
   /** By the number of a step in `registers`. Transactions have the same numbers in both histories. */
-  readonly steps: readonly RegisterStep[];
+  readonly steps: RegisterSteps;
   readonly open: readonly OpenSighting[];
 }
 
@@ -44,112 +38,125 @@ const EMPTY_READ = ['r', -1, null] as const;
 const UNWRITTEN = -1;
 
 export function asRegisters(history: RowHistory, sightings: Sightings, countsMisses: boolean, choices: Choices): Translation {
-  const plan = new StepPlan(countsMisses, choices);
-  for (const [reader, ofSteps] of sightings) plan.addReads(reader, ofSteps);
+  const plan = new StepPlan(history, sightings, countsMisses, choices);
   const registers = new TransactionHistory('rw-register');
-  const steps: RegisterStep[] = [];
-  const values = new Map<RowTransaction, Json>();
+  const values = new Map<RowTransaction, readonly Step[]>();
   for (const { transaction, type, index, line = NONE } of history.events) {
     const { process, outcome } = transaction;
     const isCommitted = outcome !== 'fail' && outcome !== 'ok' && plan.seen.has(transaction);
-    if (type === 'invoke') {
-      const own = plan.stepsOf(transaction, outcome === 'ok' || isCommitted);
-      for (const step of own) steps.push(step);
-      values.set(transaction, own.map(({ json }) => json) as Json);
-    }
+    if (type === 'invoke') values.set(transaction, plan.addStepsOf(transaction, outcome === 'ok' || isCommitted));
     const event = { process, type, value: values.get(transaction), index };
     registers.add(isCommitted ? { ...event, [hasCommitted]: true } : event, line);
     if (type !== 'invoke') values.delete(transaction);
   }
   for (const [transaction, value] of values)
     if (plan.seen.has(transaction)) registers.add({ process: transaction.process, type: 'info', value, [hasCommitted]: true });
-  for (const { reader, sighting, isSearched } of plan.open) {
-    const ids = sighting.candidates.map((version) => version?.id ?? null);
-    const fits = (element: number): boolean => ids.includes(element === NONE ? null : Number(registers.valueOf(element)));
-    if (isSearched) registers.addOpenRead(reader.id, sighting.row.name, fits);
-  }
-  return { registers, steps, open: plan.open };
+  const versionOf = (element: number): Version | undefined =>
+    element === NONE ? undefined : history.versions[Number(registers.valueOf(element))];
+  for (const { reader, sighting, isSearched } of plan.open)
+    if (isSearched) registers.addOpenRead(reader.id, sighting.row.id, (element) => sighting.candidates.includes(versionOf(element)));
+  return { registers, steps: plan.steps, open: plan.open };
 }
 
 class StepPlan {
+  readonly steps: RegisterSteps;
   readonly open: OpenSighting[] = [];
-  /** The transactions that a read has seen, or may have. One of unknown outcome can come last, so it may count as committed. */
+  /** The transactions of unknown outcome that a read has seen, or may have. They can come last, so they may count as committed. */
   readonly seen = new Set<RowTransaction>();
+  /** The transactions whose hidden register is read. */
   readonly #flowing = new Set<RowTransaction>();
-  readonly #reads = new Map<RowTransaction, RegisterStep[][]>();
+  readonly #rowCount: number;
+  readonly #sightings: Sightings;
   readonly #countsMisses: boolean;
   readonly #choices: Choices;
 
-  constructor(countsMisses: boolean, choices: Choices) {
+  constructor({ transactions, rows }: RowHistory, sightings: Sightings, countsMisses: boolean, choices: Choices) {
+    this.steps = new RegisterSteps(transactions);
+    this.#rowCount = rows.size;
+    this.#sightings = sightings;
     this.#countsMisses = countsMisses;
     this.#choices = choices;
+    for (const reader of sightings.readers)
+      for (const [origin, step] of reader.steps.entries())
+        for (const sighting of sightings.of(reader, origin)) this.#noteWriters(reader, step, sighting);
   }
 
-  addReads(transaction: RowTransaction, ofSteps: readonly (readonly Sighting[])[]): void {
-    const reads = ofSteps.map((sightings, origin) => {
-      const steps: RegisterStep[] = [];
-      for (const sighting of sightings) this.#addRead(steps, transaction, origin, sighting);
-      return steps;
-    });
-    this.#reads.set(transaction, reads);
-  }
-
-  /** Call it after all `addReads`. */
-  stepsOf(transaction: RowTransaction, isCommitted: boolean): RegisterStep[] {
-    const reads = this.#reads.get(transaction);
-    const steps: RegisterStep[] = [];
+  addStepsOf(transaction: RowTransaction, isCommitted: boolean): Step[] {
+    const steps: Step[] = [];
+    const add = (json: Step, origin: number, role: RegisterStep['role'], sighting?: Sighting): void => {
+      steps.push(json);
+      this.steps.push({ transaction, origin, role, sighting });
+    };
     const written = new Set<Row>();
     for (const [origin, step] of transaction.steps.entries()) {
       if (step.f === 'r' || step.f === 'rp') {
-        steps.push({ transaction, origin, role: 'lead', json: EMPTY_READ });
-        for (const read of reads?.[origin] ?? []) steps.push(read);
+        add(EMPTY_READ, origin, 'lead');
+        for (const sighting of this.#sightings.of(transaction, origin))
+          for (const read of this.#readsOf(step, sighting)) add(read, origin, 'row', sighting);
         continue;
       }
       const { row, id } = step.version;
-      const implied = isCommitted && !written.has(row) ? impliedRead(row, transaction) : undefined;
-      if (implied !== undefined) steps.push({ transaction, origin, role: 'implied', json: implied });
-      steps.push({ transaction, origin, role: 'lead', json: ['w', row.name, id] });
+      const implied = isCommitted && !written.has(row) ? this.#impliedRead(row, transaction) : undefined;
+      if (implied !== undefined) add(implied, origin, 'implied');
+      add(['w', row.id, id], origin, 'lead');
       written.add(row);
     }
-    const origin = transaction.steps.length - 1;
-    if (this.#flowing.has(transaction) || (transaction.isInit && origin >= 0))
-      steps.push({ transaction, origin, role: 'flow', json: ['w', transaction.id, true] });
+    const last = transaction.steps.length - 1;
+    if (this.#flowing.has(transaction) || (transaction.isInit && last >= 0)) add(this.#hidden('w', transaction), last, 'flow');
     return steps;
   }
 
-  #addRead(steps: RegisterStep[], transaction: RowTransaction, origin: number, sighting: Sighting): void {
-    const { row, value, candidates, isSpecial } = sighting;
-    const add = (key: string | number, seen: Json): void =>
-      void steps.push({ transaction, origin, role: 'row', sighting, json: ['r', key, seen] });
-    const isOfPredicate = transaction.steps[origin]?.f === 'rp';
-    const onlyFlows = isOfPredicate && !this.#countsMisses && !isSpecial;
-    const initial = initialOf(row);
-    if (onlyFlows && candidates.includes(initial)) return;
-    if (candidates.length === 0) {
-      if (value !== null) return add(row.name, UNWRITTEN);
+  #noteWriters(reader: RowTransaction, step: RowStep, sighting: Sighting): void {
+    const onlyFlows = this.#onlyFlows(step, sighting);
+    if (onlyFlows && mayBeInitial(sighting)) return;
+    const versions = this.#versionsOf(sighting);
+    if (versions.length > 1) this.open.push({ reader, sighting, isSearched: !onlyFlows });
+    for (const version of versions) {
+      if (version === undefined) continue;
+      if (version.writer.outcome !== 'ok') this.seen.add(version.writer);
+      if (onlyFlows && versions.length === 1) this.#flowing.add(version.writer);
+    }
+  }
+
+  #readsOf(step: RowStep, sighting: Sighting): readonly Step[] {
+    const { row, value } = sighting;
+    const onlyFlows = this.#onlyFlows(step, sighting);
+    const versions = this.#versionsOf(sighting);
+    if ((onlyFlows && mayBeInitial(sighting)) || versions.length > 1) return [];
+    if (versions.length === 0) {
+      if (value !== null) return [['r', row.id, UNWRITTEN]];
       // A predicate read that misses an initial row has a rule of its own. The read of an item comes both after `init` and before it.
-      if (isOfPredicate || initial === undefined) return;
-      add(initial.writer.id, true);
-      return add(row.name, null);
+      const initial = initialOf(row);
+      return step.f === 'rp' || initial === undefined ? [] : [this.#hidden('r', initial.writer), ['r', row.id, null]];
     }
-    if (candidates.length > 1 && !this.#choices.has(sighting)) {
-      this.open.push({ reader: transaction, sighting, isSearched: !onlyFlows });
-      for (const each of candidates) if (each !== undefined) this.seen.add(each.writer);
-      return;
-    }
-    const version = candidates.length > 1 ? this.#choices.get(sighting) : candidates[0];
-    if (version !== undefined) this.seen.add(version.writer);
-    if (!onlyFlows) return add(row.name, version?.id ?? null);
-    if (version === undefined) return;
-    this.#flowing.add(version.writer);
-    add(version.writer.id, true);
+    const [version] = versions;
+    if (!onlyFlows) return [['r', row.id, version?.id ?? null]];
+    return version === undefined ? [] : [this.#hidden('r', version.writer)];
+  }
+
+  /** What puts a write after the earlier version of its row, where that order is certain. */
+  #impliedRead(row: Row, writer: RowTransaction): Step | undefined {
+    if (row.versions.length === 1) return undefined;
+    const [first, second] = knownOrderOf(row) ?? [];
+    if (first !== undefined && second?.writer === writer) return ['r', row.id, first.id];
+    const initial = initialOf(row);
+    return initial === undefined || initial.writer === writer ? undefined : this.#hidden('r', initial.writer);
+  }
+
+  #versionsOf(sighting: Sighting): Sighting['candidates'] {
+    const { candidates } = sighting;
+    return candidates.length > 1 && this.#choices.has(sighting) ? [this.#choices.get(sighting)] : candidates;
+  }
+
+  #onlyFlows({ f }: RowStep, { isSpecial }: Sighting): boolean {
+    return f === 'rp' && !this.#countsMisses && !isSpecial;
+  }
+
+  #hidden(f: Step[0], writer: RowTransaction): Step {
+    return [f, this.#rowCount + writer.id, true];
   }
 }
 
-/** What puts a write after the earlier version of its row, where that order is certain. */
-function impliedRead(row: Row, writer: RowTransaction): RegisterStep['json'] | undefined {
-  const [first, second] = knownOrderOf(row) ?? [];
-  if (first !== undefined && second?.writer === writer) return ['r', row.name, first.id];
-  const initial = initialOf(row);
-  return initial === undefined || initial.writer === writer ? undefined : ['r', initial.writer.id, true];
+function mayBeInitial({ row, candidates }: Sighting): boolean {
+  return candidates.includes(initialOf(row));
 }

@@ -12,7 +12,7 @@ import { keyInWords } from '../words.ts';
 import { anomaliesOfRows, withPredicateRule } from './anomalies.ts';
 import { asRegisters, type Choices, type OpenSighting, type Translation } from './as-registers.ts';
 import type { RowHistory } from './history.ts';
-import { type Sightings, sightingsOf } from './sightings.ts';
+import { Sightings } from './sightings.ts';
 import { RowWords } from './words.ts';
 
 /** A sighting, its step and its edges, estimated. */
@@ -28,13 +28,12 @@ interface Checked {
 }
 
 export function checkRows(history: RowHistory, level: ConsistencyLevel, limits: Limits): TransactionCheck {
-  const rowsOfReads = history.transactions.flatMap(({ steps, outcome }) =>
-    steps.map((step) => (step.f === 'rp' && outcome === 'ok' ? history.rowsOf(step.predicate).length : 1)),
-  );
-  const sightingCount = rowsOfReads.reduce((sum, count) => sum + count, 0);
+  let sightingCount = 0;
+  for (const { steps, outcome } of history.transactions)
+    for (const step of steps) sightingCount += step.f === 'rp' && outcome === 'ok' ? history.rowsOf(step.predicate).length : 1;
   if (sightingCount * BYTES_PER_SIGHTING > (limits.memoryBytes ?? MEMORY_BYTES)) return tooLarge(history, level, sightingCount);
   mustFitMemory(sightingCount * BYTES_PER_SIGHTING);
-  const sightings = sightingsOf(history);
+  const sightings = new Sightings(history);
   const search = new Search(history, sightings, level, limits);
   const first = search.check(new Map());
   const decided = search.decide(first);
@@ -164,8 +163,5 @@ function tooLarge({ transactions }: RowHistory, consistency: ConsistencyLevel, s
 
 /** Below the levels with real time, a store that drops every write breaks no rule. */
 function hasSeenWrite(sightings: Sightings): boolean {
-  for (const ofSteps of sightings.values())
-    if (ofSteps.flat().some(({ candidates, isSpecial }) => !isSpecial && candidates.every((each) => each?.writer.isInit === false)))
-      return true;
-  return false;
+  return sightings.all.some(({ candidates, isSpecial }) => !isSpecial && candidates.every((each) => each?.writer.isInit === false));
 }

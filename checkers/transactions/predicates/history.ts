@@ -2,17 +2,19 @@
  * A history of transactions on rows, in the form of Elle's `closed-predicate`. It has every write to every row, so a row that a predicate
  * read lacks also says something: the read saw a version of it that does not match.
  */
-import { canonical, equal, words } from 'porcupine-wasm';
+import { words } from 'porcupine-wasm';
 import { Numbering } from 'porcupine-wasm/internal/reading';
 import { addTo, getOrInsert, isJsonObject, type Json } from '../../../src/core/index.ts';
+import { NONE, PairTable } from '../columns.ts';
 import { excerpt, RuleError, type TransactionEvent } from '../history.ts';
 import { isSamePredicate, matches, type Predicate, parsePredicate } from './predicate.ts';
 
 export interface Row {
+  readonly id: number;
   /** As a key of an answer spells it. */
   readonly name: string;
   /** In the order of invocation, also those of failed transactions. */
-  readonly versions: Version[];
+  versions: Version[];
 }
 
 export interface Version {
@@ -25,10 +27,13 @@ export interface Version {
   isLast: boolean;
 }
 
+/** A row in an answer. To save memory, it is the version with that value, if that was invoked before the answer. */
+export type Found = Pick<Version, 'row' | 'value'>;
+
 export type RowStep =
   | { readonly f: 'insert' | 'w' | 'delete'; readonly version: Version }
   | { readonly f: 'r'; readonly row: Row; value?: Json }
-  | { readonly f: 'rp'; readonly predicate: Predicate; found?: ReadonlyMap<Row, Json> };
+  | { readonly f: 'rp'; readonly predicate: Predicate; found?: readonly Found[] };
 
 export interface RowEvent {
   readonly transaction: RowTransaction;
@@ -43,7 +48,7 @@ export interface RowTransaction {
   readonly id: number;
   readonly process: number;
   readonly isInit: boolean;
-  readonly steps: RowStep[];
+  steps: readonly RowStep[];
   /** Positions in `events`. */
   readonly invoke: number;
   complete: number | undefined;
@@ -62,7 +67,12 @@ export class RowHistory {
   readonly #open = new Map<number, RowTransaction>();
   readonly #values = new Numbering();
   readonly #rowsByValue = new Map<number, Row[]>();
-  readonly #rowsByPredicate = new Map<string, readonly Row[]>();
+  /** Numbers the pairs of a row and a value, for `#written`. */
+  readonly #writes = new PairTable();
+  readonly #written: Version[] = [];
+  /** Equal predicates are one object. */
+  readonly #predicates = new Map<string, Predicate>();
+  readonly #rowsByPredicate = new Map<Predicate, readonly Row[]>();
   #finalFrom: number | undefined;
   #eventCount = 0;
   #at: Pick<RowEvent, 'index' | 'line'> = { index: 0, line: undefined };
@@ -83,9 +93,17 @@ export class RowHistory {
   /** The rows that have a version which matches. The others are absent from every answer. Call it only after the last event. */
   rowsOf(predicate: Predicate): readonly Row[] {
     if (predicate.kind === '=') return this.#rowsByValue.get(this.#values.of(predicate.value)) ?? [];
-    return getOrInsert(this.#rowsByPredicate, canonical(predicate.written), () =>
+    return getOrInsert(this.#rowsByPredicate, predicate, () =>
       [...this.rows.values()].filter(({ versions }) => versions.some(({ value }) => matches(predicate, value))),
     );
+  }
+
+  /** The version that has written this value, which is not null. */
+  versionOf(row: Row, value: Json): Version | undefined {
+    const [first] = row.versions;
+    if (first?.value === value) return first;
+    const pair = this.#writes.find(row.id, this.#values.of(value));
+    return pair === NONE ? undefined : this.#written[pair];
   }
 
   #invoke(process: number, isInit: boolean, value: unknown): RowTransaction {
@@ -127,10 +145,10 @@ export class RowHistory {
 
   #addSteps(transaction: RowTransaction, value: unknown): void {
     if (value === null || value === undefined) return;
-    const items = transaction.isInit ? [...this.#rowsIn(value)].map(([{ name }, initial]) => ['insert', name, initial]) : value;
+    const items = transaction.isInit ? this.#rowsIn(value).map((initial) => ['insert', initial.row.name, initial.value]) : value;
     if (!Array.isArray(items))
       this.#refuse('bad-operation', `expected a transaction as a list of steps like ${EXAMPLE}, got ${excerpt(value)}`);
-    for (const item of items) transaction.steps.push(this.#parseStep(transaction, item));
+    transaction.steps = items.map((item) => this.#parseStep(transaction, item));
   }
 
   #parseStep(transaction: RowTransaction, item: unknown): RowStep {
@@ -143,11 +161,13 @@ export class RowHistory {
     if (f !== 'rp') this.#refuse('bad-operation', `expected a step like those of ${EXAMPLE}, got ${excerpt(item)}`);
     const predicate = parsePredicate(subject);
     const expected = 'a predicate true, ["=", value] or ["mod", divisor, remainder]';
-    return predicate === undefined ? this.#refuse('bad-operation', `expected ${expected}, got ${excerpt(subject)}`) : { f, predicate };
+    if (predicate === undefined) this.#refuse('bad-operation', `expected ${expected}, got ${excerpt(subject)}`);
+    const name = predicate.kind === '=' ? `= ${this.#values.of(predicate.value)}` : String(predicate.written);
+    return { f, predicate: getOrInsert(this.#predicates, name, () => predicate) };
   }
 
   #addVersion(writer: RowTransaction, row: Row, value: Json): Version {
-    const earlier = value === null ? undefined : row.versions.find((version) => equal(version.value, value));
+    const earlier = value === null ? undefined : this.versionOf(row, value);
     if (earlier !== undefined) {
       const got = `got ${excerpt(value)} for row ${excerpt(row.name)} again, after ${this.#placeOf(earlier.writer)}`;
       this.#refuse(
@@ -159,8 +179,13 @@ export class RowHistory {
     if (previous?.writer === writer) previous.isLast = false;
     const version = { id: this.versions.length, row, writer, value, isLast: true };
     this.versions.push(version);
-    row.versions.push(version);
-    if (value !== null) addTo(this.#rowsByValue, this.#values.of(value), row);
+    // Most rows have one version, and the first push would reserve room for many.
+    if (previous === undefined) row.versions = [version];
+    else row.versions.push(version);
+    if (value === null) return version;
+    const valueNumber = this.#values.of(value);
+    addTo(this.#rowsByValue, valueNumber, row);
+    this.#written[this.#writes.add(row.id, valueNumber)] = version;
     return version;
   }
 
@@ -184,21 +209,25 @@ export class RowHistory {
   }
 
   /** From an object, or a list of pairs. */
-  #rowsIn(answer: unknown): Map<Row, Json> {
+  #rowsIn(answer: unknown): Found[] {
     const pairs: unknown = isJsonObject(answer) ? Object.entries(answer) : answer;
     const isRow = (pair: unknown): boolean => Array.isArray(pair) && pair.length === 2 && (pair[1] ?? null) !== null;
     if (!Array.isArray(pairs) || !pairs.every(isRow))
       this.#refuse('bad-operation', `expected rows with their values, like {"x": 2} or {}, got ${excerpt(answer)}`);
-    const rows = new Map<Row, Json>(pairs.map(([name, value]) => [this.#rowNamed(name), value]));
-    if (rows.size < pairs.length) this.#refuse('bad-operation', `expected each row once, got ${excerpt(answer)}`);
-    return rows;
+    const found = pairs.map(([name, value]): Found => {
+      const row = this.#rowNamed(name);
+      return this.versionOf(row, value) ?? { row, value };
+    });
+    if (pairs === answer && new Set(found.map(({ row }) => row)).size < found.length)
+      this.#refuse('bad-operation', `expected each row once, got ${excerpt(answer)}`);
+    return found;
   }
 
   #rowNamed(given: unknown): Row {
     if (typeof given !== 'string' && typeof given !== 'number')
       this.#refuse('bad-operation', `expected the key of a row to be a text or a number, got ${excerpt(given)}`);
     const name = String(given);
-    return this.rows.get(name) ?? getOrInsert(this.rows, name, () => ({ name, versions: [] }));
+    return this.rows.get(name) ?? getOrInsert(this.rows, name, () => ({ id: this.rows.size, name, versions: [] }));
   }
 
   #placeOf({ invoke }: RowTransaction): string {

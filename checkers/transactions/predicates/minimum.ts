@@ -36,7 +36,7 @@ function project({ events }: RowHistory, rows: readonly Row[], readers: readonly
       if (step.f !== 'r' && step.f !== 'rp') return isKept.has(step.version.row) ? [step] : [];
       if (!isKept.has(transaction) || (step.f === 'r' && !isKept.has(step.row))) return [];
       if (step.f === 'r') return [type === 'ok' ? step : { f: 'r', row: step.row }];
-      const found = new Map([...(step.found ?? [])].filter(([row]) => isKept.has(row)));
+      const found = (step.found ?? []).filter(({ row }) => isKept.has(row));
       return [{ f: 'rp', predicate: step.predicate, ...(type === 'ok' && { found }) }];
     });
     const value: Json = isInit ? Object.fromEntries(steps.map((step) => stepAsJson(step).slice(1))) : steps.map(stepAsJson);

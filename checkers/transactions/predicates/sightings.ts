@@ -1,8 +1,8 @@
 /** What each read says about each row: the versions that it can have seen. */
-import { equal } from 'porcupine-wasm';
-import type { Json } from '../../../src/core/index.ts';
+import { getOrInsert, type Json } from '../../../src/core/index.ts';
+import { Column, NONE } from '../columns.ts';
 import type { Row, RowHistory, RowTransaction, Version } from './history.ts';
-import { matches } from './predicate.ts';
+import { matches, type Predicate } from './predicate.ts';
 
 export interface Sighting {
   readonly row: Row;
@@ -14,66 +14,106 @@ export interface Sighting {
   readonly isSpecial: boolean;
 }
 
-/** The sightings of each transaction that ended `ok`, by step. */
-export type Sightings = ReadonlyMap<RowTransaction, readonly (readonly Sighting[])[]>;
+/** The sightings of the transactions that ended `ok`. A long history has millions, so those that say the same are one object. */
+export class Sightings {
+  readonly readers: readonly RowTransaction[];
+  /** In the order of transactions and steps. */
+  readonly all: Sighting[] = [];
+  readonly #history: RowHistory;
+  /** By transaction: the place of its first step in `#starts`. */
+  readonly #firstSteps: Column;
+  /** By step: where its sightings begin in `all`. */
+  readonly #starts = new Column();
+  /** By the number of a version. */
+  readonly #presences: (Sighting | undefined)[];
+  /** By predicate; an item read has none. */
+  readonly #absences = new Map<Predicate | undefined, Map<Row, Sighting>>();
+  /** By row: the last step that has found it. */
+  readonly #foundBy: Column;
 
-const none: readonly Sighting[] = [];
+  constructor(history: RowHistory) {
+    this.#history = history;
+    this.readers = history.transactions.filter(({ outcome }) => outcome === 'ok');
+    this.#firstSteps = new Column(history.transactions.length, NONE);
+    this.#presences = history.versions.map(() => undefined);
+    this.#foundBy = new Column(history.rows.size, NONE);
+    for (const reader of this.readers) this.#addReader(reader);
+    this.#starts.push(this.all.length);
+  }
 
-export function sightingsOf(history: RowHistory): Sightings {
-  const shared = new SharedSightings();
-  const answered = history.transactions.filter(({ outcome }) => outcome === 'ok');
-  return new Map(answered.map((reader) => [reader, sightingsBy(reader, history, shared)]));
-}
+  /** Those of the step at the place `origin` in its transaction. */
+  of({ id }: RowTransaction, origin: number): readonly Sighting[] {
+    const first = this.#firstSteps.get(id);
+    return first === NONE ? [] : this.all.slice(this.#starts.get(first + origin), this.#starts.get(first + origin + 1));
+  }
 
-function sightingsBy(reader: RowTransaction, history: RowHistory, shared: SharedSightings): (readonly Sighting[])[] {
-  const own = new Map<Row, Version>();
-  return reader.steps.map((step) => {
-    if (step.f === 'r') return [sight(reader, step.row, step.value ?? null, (value) => value === null, own.get(step.row))];
-    if (step.f !== 'rp') {
-      own.set(step.version.row, step.version);
-      return none;
+  #addReader(reader: RowTransaction): void {
+    const { all } = this;
+    this.#firstSteps.set(reader.id, this.#starts.length);
+    /** The rows that it changes, each with its latest version so far. */
+    const own = new Map<Row, Version | undefined>();
+    for (const step of reader.steps) if ('version' in step) own.set(step.version.row, undefined);
+    const add = (row: Row, value: Json, predicate?: Predicate): void => {
+      if (own.has(row)) all.push(this.#sight(row, value, predicate, reader, own.get(row)));
+      else all.push(value === null ? this.#absence(row, predicate) : this.#presence(row, value));
+    };
+    for (const step of reader.steps) {
+      const number = this.#starts.push(all.length);
+      if (step.f === 'r') add(step.row, step.value ?? null);
+      else if (step.f !== 'rp') own.set(step.version.row, step.version);
+      else {
+        for (const { row, value } of step.found ?? []) {
+          this.#foundBy.set(row.id, number);
+          add(row, value, step.predicate);
+        }
+        for (const { row } of this.#absencesOf(step.predicate).values())
+          if (this.#foundBy.get(row.id) !== number) add(row, null, step.predicate);
+      }
     }
-    const { predicate, found = new Map<Row, Json>() } = step;
-    const isAbsent = (value: Json): boolean => !matches(predicate, value);
-    const sightings: Sighting[] = [];
-    for (const [row, value] of found) sightings.push(shared.of(sight(reader, row, value, isAbsent, own.get(row))));
-    for (const row of history.rowsOf(predicate)) {
-      if (found.has(row) || row.versions.every(({ writer, value }) => writer.outcome === 'fail' || isAbsent(value))) continue;
-      sightings.push(shared.of(sight(reader, row, null, isAbsent, own.get(row))));
-    }
-    return sightings;
-  });
-}
+  }
 
-/** Many reads say the same about a row, and a long history has millions of them. One with several candidates stays apart, for its choice. */
-class SharedSightings {
-  readonly #known = new Map<Version | Row, Sighting>();
-
-  of(sighting: Sighting): Sighting {
-    const { row, value, candidates, isSpecial } = sighting;
-    if (isSpecial || candidates.length !== 1) return sighting;
-    const known = this.#known.get(candidates[0] ?? row);
-    if (known?.value === value) return known;
-    this.#known.set(candidates[0] ?? row, sighting);
+  #presence(row: Row, value: Json): Sighting {
+    const version = this.#history.versionOf(row, value);
+    if (version === undefined) return this.#sight(row, value);
+    const sighting = this.#presences[version.id] ?? this.#sight(row, value);
+    this.#presences[version.id] = sighting;
     return sighting;
   }
-}
 
-function sight(reader: RowTransaction, row: Row, value: Json, isAbsent: (value: Json) => boolean, own: Version | undefined): Sighting {
-  if (value !== null) {
-    const candidates = row.versions.filter((version) => equal(version.value, value));
-    const isSpecial = own !== undefined || !candidates.every((version) => isVisible(version, reader));
-    return { row, value, candidates, isSpecial };
+  /** One with several candidates is a copy, because each read gets a choice of its own. */
+  #absence(row: Row, predicate: Predicate | undefined): Sighting {
+    const sighting = getOrInsert(this.#absencesOf(predicate), row, () => this.#sight(row, null, predicate));
+    return sighting.candidates.length > 1 ? { ...sighting } : sighting;
   }
-  if (own !== undefined) return { row, value, candidates: [isAbsent(own.value) ? own : undefined], isSpecial: true };
-  const fitting = row.versions.filter((version) => isAbsent(version.value));
-  const visible = fitting.filter((version) => isVisible(version, reader));
-  if (initialOf(row) === undefined) return { row, value, candidates: [undefined, ...visible], isSpecial: false };
-  if (visible.length > 0) return { row, value, candidates: visible, isSpecial: false };
-  return { row, value, candidates: fitting.filter(({ writer }) => writer !== reader).slice(0, 1), isSpecial: true };
+
+  /** For a predicate, it has each row that may have matched. */
+  #absencesOf(predicate: Predicate | undefined): Map<Row, Sighting> {
+    return getOrInsert(this.#absences, predicate, () => {
+      if (predicate === undefined) return new Map();
+      const mayMatch = ({ writer, value }: Version): boolean => writer.outcome !== 'fail' && matches(predicate, value);
+      const rows = this.#history.rowsOf(predicate).filter(({ versions }) => versions.some(mayMatch));
+      return new Map(rows.map((row) => [row, this.#sight(row, null, predicate)]));
+    });
+  }
+
+  /** `reader` matters only if it changes the row. `own` is the version that it has written before the read. */
+  #sight(row: Row, value: Json, predicate?: Predicate, reader?: RowTransaction, own?: Version): Sighting {
+    if (value !== null) {
+      const version = this.#history.versionOf(row, value);
+      const isSpecial = own !== undefined || (version !== undefined && !isVisible(version, reader));
+      return { row, value, candidates: version === undefined ? [] : [version], isSpecial };
+    }
+    const isAbsent = (version: Version): boolean => (predicate === undefined ? version.value === null : !matches(predicate, version.value));
+    if (own !== undefined) return { row, value, candidates: [isAbsent(own) ? own : undefined], isSpecial: true };
+    const fitting = row.versions.filter(isAbsent);
+    const visible = fitting.filter((version) => isVisible(version, reader));
+    if (initialOf(row) === undefined) return { row, value, candidates: [undefined, ...visible], isSpecial: false };
+    if (visible.length > 0) return { row, value, candidates: visible, isSpecial: false };
+    return { row, value, candidates: fitting.filter(({ writer }) => writer !== reader).slice(0, 1), isSpecial: true };
+  }
 }
 
-function isVisible({ writer, isLast }: Version, reader: RowTransaction): boolean {
+function isVisible({ writer, isLast }: Version, reader: RowTransaction | undefined): boolean {
   return isLast && writer.outcome !== 'fail' && writer !== reader;
 }
 

@@ -1,9 +1,10 @@
 /** How sentences name the steps on rows, in place of the steps on registers that stand for them. */
 import type { Json } from '../../../src/core/index.ts';
 import { keyInWords, plain, Words } from '../words.ts';
-import type { RegisterStep, Translation } from './as-registers.ts';
-import type { RowStep, Version } from './history.ts';
+import type { Translation } from './as-registers.ts';
+import type { Found, RowStep } from './history.ts';
 import { describePredicate } from './predicate.ts';
+import type { RegisterStep } from './register-steps.ts';
 
 const ROWS_SHOWN = 8;
 
@@ -13,18 +14,18 @@ export function describeStep(step: RowStep): string {
   if (step.f !== 'rp') return `${step.f === 'w' ? 'write' : step.f} ${describeVersion(step.version)}`;
   const read = `read ${describePredicate(step.predicate)}`;
   if (step.found === undefined) return read;
-  const rows = [...step.found].slice(0, ROWS_SHOWN).map(([{ name }, value]) => `${keyInWords(name)} = ${plain(value)}`);
-  return `${read}: ${rows.join(', ') || 'none'}${step.found.size > rows.length ? ', …' : ''}`;
+  const rows = step.found.slice(0, ROWS_SHOWN).map(describeVersion);
+  return `${read}: ${rows.join(', ') || 'none'}${step.found.length > rows.length ? ', …' : ''}`;
 }
 
 export function stepAsJson(step: RowStep): [string, Json, Json] {
   if (step.f === 'r') return ['r', step.row.name, step.value ?? null];
   if (step.f !== 'rp') return [step.f, step.version.row.name, step.version.value];
-  const found = step.found && Object.fromEntries([...step.found].map(([{ name }, value]) => [name, value]));
+  const found = step.found && Object.fromEntries(step.found.map(({ row, value }) => [row.name, value]));
   return ['rp', step.predicate.written, found ?? null];
 }
 
-function describeVersion({ row, value }: Version): string {
+function describeVersion({ row, value }: Found): string {
   return value === null ? keyInWords(row.name) : `${keyInWords(row.name)} = ${plain(value)}`;
 }
 
@@ -91,7 +92,7 @@ export class RowWords extends Words {
   }
 
   #at(step: number): RegisterStep {
-    return this.#steps[step] as RegisterStep;
+    return this.#steps.at(step);
   }
 
   #originOf(step: number): RowStep {
