@@ -1,6 +1,9 @@
 /** Predicates, as `faultline check` decides them. predicates/oracle.random.test.ts compares many more histories. */
 import { describe, expect, it } from 'vitest';
 import { checkRecords } from './recorded-histories.ts';
+import type { TransactionEvent } from './transactions/history.ts';
+import { RowHistory } from './transactions/predicates/history.ts';
+import { Sightings } from './transactions/predicates/sightings.ts';
 
 type Step = readonly [f: string, subject: unknown, value?: unknown];
 const model = 'closed-predicate';
@@ -218,6 +221,17 @@ it('claims no level that it has not examined', () => {
 it('does not pass a store whose reads never find a row', () => {
   const events = history({}, ...Array.from({ length: 30 }, (_, i): Step[] => (i % 2 ? [['insert', `x${i}`, 2]] : [['rp', even, {}]])));
   expect(checkRecords(events, model, { consistency: 'serializable' }).verdict).toBe('unknown');
+});
+
+it('keeps to its memory when every transaction reads and changes the same row', () => {
+  const steps = (value: number): Step[] => [
+    ['rp', even, value % 2 === 1 && value > 1 ? { x: value - 1 } : {}],
+    ['w', 'x', value],
+  ];
+  const rows = new RowHistory();
+  for (const event of serial(...Array.from({ length: 1000 }, (_, i) => steps(i + 1)))) rows.add(event as TransactionEvent);
+  const lists = new Set(new Sightings(rows).all.map(({ candidates }) => candidates));
+  expect([...lists].flat().length).toBeLessThanOrEqual(1000);
 });
 
 it('refuses quickly what needs more memory than the limit', () => {

@@ -8,7 +8,7 @@ import type { Translation } from './as-registers.ts';
 import type { Row, RowTransaction, Version } from './history.ts';
 import { matches } from './predicate.ts';
 import type { RegisterStep } from './register-steps.ts';
-import { initialOf, knownOrderOf, type Sighting, type Sightings } from './sightings.ts';
+import { initialOf, isCandidate, knownOrderOf, type Sighting, type Sightings } from './sightings.ts';
 
 interface Seen {
   readonly reader: RowTransaction;
@@ -60,7 +60,7 @@ function findExamples(sightings: Sightings): Partial<Record<'mismatch' | 'miss' 
         if (step.f === 'rp' && value === null && candidates.length === 0) examples.miss ??= { reader, origin, sighting };
         const latest = reader.finalFrom === undefined ? undefined : knownOrderOf(row)?.at(-1);
         if (latest?.writer.outcome !== 'ok' || (latest.writer.complete ?? 0) >= (reader.finalFrom ?? 0)) continue;
-        if (candidates.includes(latest)) kept.add(row);
+        if (isCandidate(sighting, latest)) kept.add(row);
         else lacking.set(row, { reader, origin, sighting });
       }
     }

@@ -10,7 +10,7 @@ import { NONE } from '../columns.ts';
 import { hasCommitted, TransactionHistory } from '../history.ts';
 import type { Row, RowHistory, RowStep, RowTransaction, Version } from './history.ts';
 import { type RegisterStep, RegisterSteps } from './register-steps.ts';
-import { initialOf, knownOrderOf, type Sighting, type Sightings } from './sightings.ts';
+import { initialOf, isCandidate, knownOrderOf, type Sighting, type Sightings } from './sightings.ts';
 
 /** For sightings with several candidates. */
 export type Choices = ReadonlyMap<Sighting, Version | undefined>;
@@ -54,7 +54,7 @@ export function asRegisters(history: RowHistory, sightings: Sightings, countsMis
   const versionOf = (element: number): Version | undefined =>
     element === NONE ? undefined : history.versions[Number(registers.valueOf(element))];
   for (const { reader, sighting, isSearched } of plan.open)
-    if (isSearched) registers.addOpenRead(reader.id, sighting.row.id, (element) => sighting.candidates.includes(versionOf(element)));
+    if (isSearched) registers.addOpenRead(reader.id, sighting.row.id, (element) => isCandidate(sighting, versionOf(element)));
   return { registers, steps: plan.steps, open: plan.open };
 }
 
@@ -65,6 +65,8 @@ class StepPlan {
   readonly seen = new Set<RowTransaction>();
   /** The transactions whose hidden register is read. */
   readonly #flowing = new Set<RowTransaction>();
+  /** Many open sightings share their candidates. */
+  readonly #noted = new Set<Sighting['candidates']>();
   readonly #rowCount: number;
   readonly #sightings: Sightings;
   readonly #countsMisses: boolean;
@@ -110,7 +112,11 @@ class StepPlan {
     const onlyFlows = this.#onlyFlows(step, sighting);
     if (onlyFlows && mayBeInitial(sighting)) return;
     const versions = this.#versionsOf(sighting);
-    if (versions.length > 1) this.open.push({ reader, sighting, isSearched: !onlyFlows });
+    if (versions.length > 1) {
+      this.open.push({ reader, sighting, isSearched: !onlyFlows });
+      if (this.#noted.has(versions)) return;
+      this.#noted.add(versions);
+    }
     for (const version of versions) {
       if (version === undefined) continue;
       if (version.writer.outcome !== 'ok') this.seen.add(version.writer);
@@ -157,6 +163,6 @@ class StepPlan {
   }
 }
 
-function mayBeInitial({ row, candidates }: Sighting): boolean {
-  return candidates.includes(initialOf(row));
+function mayBeInitial(sighting: Sighting): boolean {
+  return isCandidate(sighting, initialOf(sighting.row));
 }

@@ -87,9 +87,9 @@ class Search {
     return this.#tryEach(open.find(({ reader }) => core.has(reader.id)) ?? (open[0] as OpenSighting), choices);
   }
 
-  #tryEach({ sighting }: OpenSighting, choices: Choices): Checked | undefined {
+  #tryEach({ reader, sighting }: OpenSighting, choices: Choices): Checked | undefined {
     let refuted: Checked | undefined;
-    for (const version of sighting.candidates) {
+    for (const version of sighting.candidates.filter((each) => each?.writer !== reader)) {
       if (this.#budget.leftMs <= 0 || choices.size >= CHOICES_MAX) return undefined;
       const decided = this.decide(this.check(new Map(choices).set(sighting, version)));
       if (decided === undefined || decided.inference.forbidden.length === 0) return decided;

@@ -1,5 +1,5 @@
 /** What each read says about each row: the versions that it can have seen. */
-import { getOrInsert, type Json } from '../../../src/core/index.ts';
+import { firstIndex, getOrInsert, type Json } from '../../../src/core/index.ts';
 import { Column, NONE } from '../columns.ts';
 import type { Row, RowHistory, RowTransaction, Version } from './history.ts';
 import { matches, type Predicate } from './predicate.ts';
@@ -8,7 +8,10 @@ export interface Sighting {
   readonly row: Row;
   /** What the read returned for the row. Null if it was absent. */
   readonly value: Json;
-  /** Undefined stands for the row before its first write. Empty if no version explains the answer. */
+  /**
+   * In the order of invocation. Undefined stands for the row before its first write. Empty if no version explains the answer. More than two
+   * are shared among all readers, so one of them may be a later write of this reader.
+   */
   readonly candidates: readonly (Version | undefined)[];
   /** The reader had written the row, or the candidate is one that nobody may see. */
   readonly isSpecial: boolean;
@@ -50,12 +53,12 @@ export class Sightings {
   #addReader(reader: RowTransaction): void {
     const { all } = this;
     this.#firstSteps.set(reader.id, this.#starts.length);
-    /** The rows that it changes, each with its latest version so far. */
-    const own = new Map<Row, Version | undefined>();
-    for (const step of reader.steps) if ('version' in step) own.set(step.version.row, undefined);
+    const own = new Map<Row, Version>();
     const add = (row: Row, value: Json, predicate?: Predicate): void => {
-      if (own.has(row)) all.push(this.#sight(row, value, predicate, reader, own.get(row)));
-      else all.push(value === null ? this.#absence(row, predicate) : this.#presence(row, value));
+      const shared = value === null ? this.#absence(row, predicate) : this.#presence(row, value);
+      const { candidates } = shared;
+      const needsReader = own.has(row) || (candidates.length <= 2 && candidates.some((each) => each?.writer === reader));
+      all.push(needsReader ? this.#sight(row, value, predicate, reader, own.get(row)) : shared);
     };
     for (const step of reader.steps) {
       const number = this.#starts.push(all.length);
@@ -113,6 +116,11 @@ export class Sightings {
   }
 }
 
+export function isCandidate({ candidates }: Sighting, version: Version | undefined): boolean {
+  const at = firstIndex(candidates.length, (each) => (candidates[each]?.id ?? NONE) >= (version?.id ?? NONE));
+  return at < candidates.length && candidates[at] === version;
+}
+
 function isVisible({ writer, isLast }: Version, reader: RowTransaction | undefined): boolean {
   return isLast && writer.outcome !== 'fail' && writer !== reader;
 }
@@ -127,10 +135,11 @@ export function initialOf({ versions: [first] }: Row): Version | undefined {
  * a delete that began after the row's only write was acknowledged.
  */
 export function knownOrderOf(row: Row): readonly Version[] | undefined {
-  const versions = row.versions.filter(({ writer, isLast }) => isLast && writer.outcome !== 'fail');
-  const [first, second, third] = versions;
+  const versions: Version[] = [];
+  for (const version of row.versions) if (isVisible(version, undefined) && versions.push(version) > 2) return undefined;
+  const [first, second] = versions;
   if (first === undefined || second === undefined) return versions;
   const { outcome, complete = Number.POSITIVE_INFINITY } = first.writer;
   const isDeleted = second.value === null && first.value !== null && outcome === 'ok' && complete < second.writer.invoke;
-  return third === undefined && (isDeleted || first === initialOf(row)) ? versions : undefined;
+  return isDeleted || first === initialOf(row) ? versions : undefined;
 }
