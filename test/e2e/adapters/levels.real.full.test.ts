@@ -10,12 +10,12 @@ const predicates = ['--workload', 'closed-predicate', '--nemesis', 'none', '--ti
 const checkAt = (level: string) => runCli(folder.path, 'check', 'results/latest', '--consistency', level);
 
 it.for([
-  ['postgres', '--nodes', '1', '--isolation', 'read-committed'],
-  ['postgres', '--nodes', '1', '--isolation', 'serializable'],
-  ['mariadb', '--nodes', '1'],
-  ['etcd', '--nodes', '3'],
-])('%s has no phantom that its level forbids (%s %s %s %s)', async ([system = '', ...options], { skip }) => {
-  const { outcome, runs } = await runSystem(folder.path, system, [...options, ...predicates], skip);
+  ['postgres', '--nodes 1 --isolation read-committed'],
+  ['postgres', '--nodes 1 --isolation serializable'],
+  ['mariadb', '--nodes 1'],
+  ['etcd', '--nodes 3'],
+])('%s has no phantom that its level forbids (%s)', async ([system = '', options = ''], { skip }) => {
+  const { outcome, runs } = await runSystem(folder.path, system, [...options.split(' '), ...predicates], skip);
   expect(outcome, runs[0]?.explanation).toBe('pass');
 });
 
