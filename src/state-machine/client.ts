@@ -1,5 +1,6 @@
 import {
   type AttemptResult,
+  badInput,
   type Client,
   type ClientContext,
   type Connection,
@@ -114,7 +115,8 @@ export function keyValueRequest(operation: Operation, identity: Identity): Reque
     case 'broadcast':
       return keyValueRequest({ ...operation, f: 'enqueue' }, identity);
     default:
-      throw new Error(
+      throw badInput(
+        'unsupported-workload',
         `the key-value client knows get, read, put, write, append, delete, cas, txn, add, remove, enqueue, dequeue, acquire and release, not ${operation.f}`,
       );
   }
