@@ -34,6 +34,7 @@ describe.each(['sequential', 'causal'])('%s', (level) => {
     ['unwritten-value', ['0 write x 1 fail', '1 read x 1']],
     ['acknowledged-write-lost', ['0 write x 1', '0 write x 2', '1 read x 1 final']],
     ['final-reads-differ', ['0 write x 1', '1 read x 1 final', '2 read x - final']],
+    ['final-reads-differ', ['0 write x 1', '1 write x 2', '2 read x 1 final', '3 read x 2 final']],
     // An unknown outcome may take effect after later operations of its process, and between two final reads.
     ['valid', ['0 write x 1 info', '0 read x -', '0 read x 1']],
     ['valid', ['0 write x 1 info', '1 read x - final', '2 read x 1 final']],
@@ -42,6 +43,15 @@ describe.each(['sequential', 'causal'])('%s', (level) => {
     ['valid', ['0 write x 1', '0 write x 2', '0 write x 1', '1 read x 2', '1 read x 1']],
   ])('is %s: %j', (expected, operations) => {
     expect(judge(history(...operations), level)).toBe(expected);
+  });
+
+  it.each([
+    ['valid', '1 read x 1'],
+    ['final-reads-differ', '1 read x -'],
+  ])('is %s if a run repeats a stale final read as %s', (expected, repeat) => {
+    const phase = { process: 'nemesis', type: 'info', f: 'phase', value: { name: 'final-reads' } };
+    const finalReads = history('0 read x 1', '1 read y -', '1 read x -', '0 read x 1', repeat);
+    expect(judge([...history('0 write x 1'), phase, ...finalReads], level)).toBe(expected);
   });
 
   it('tries each source of a repeated value', () => {

@@ -81,7 +81,7 @@ export function findingOf(part: ReadsFrom, level: WeakLevel, lines: readonly num
     title,
     message: `${anomaly}: ${conclusion} The level ${level} forbids this.`,
     ...defined({ key: wrong?.key.name || undefined }),
-    about: { anomaly, title, rank: Object.keys(keyRules).indexOf(rule) + 1 },
+    about: { anomaly, title, rank: Object.keys(keyRules).indexOf(rule) + 1, mayHide: 'other violations among the same operations' },
     events: transactions.flatMap(({ invoke, complete }) => (complete === null ? [invoke] : [invoke, complete])),
     evidence: evidence satisfies TransactionsEvidence,
   };
@@ -114,7 +114,7 @@ function tellMissed({ history }: ReadsFrom, { guarantee, read, missed, path, why
   ];
   const conclusion = `${found}, although ${describeKnowledge(history, guarantee, path, write)}.`;
   const story = { rule: guarantee, operations, proof: { edges, isCycle: true }, conclusion, wrong: reader };
-  const other = guarantee === 'acknowledged-write-lost' ? differingFinalRead(history, reader) : undefined;
+  const other = guarantee === 'acknowledged-write-lost' ? differingFinalRead(history.finalReads, reader) : undefined;
   const [otherCondition] = other?.conditions ?? [];
   if (other === undefined || otherCondition === undefined) return story;
   const differs = `Another final read differs: ${nameOf(history, other)} ${didFind(history, other, otherCondition)}.`;
@@ -122,7 +122,7 @@ function tellMissed({ history }: ReadsFrom, { guarantee, read, missed, path, why
 }
 
 /** A write is lost only if no node has it. */
-function differingFinalRead({ finalReads }: KeyHistory, { key, conditions: [own] }: KeyOperation): KeyOperation | undefined {
+function differingFinalRead(finalReads: Iterable<KeyOperation>, { key, conditions: [own] }: KeyOperation): KeyOperation | undefined {
   return [...finalReads].find((other) => other.key === key && other.conditions.some((each) => own && !isSameCondition(each, own)));
 }
 
@@ -169,7 +169,8 @@ function tellCycle(part: ReadsFrom, level: WeakLevel): Story {
   const demand = level === 'sequential' ? 'keeps the order of each process' : 'puts each write after its causes';
   const count = `No order of these ${part.happened.size} operations`;
   const conclusion = `${count} ${demand}${usesFinalReads ? ', has the final reads last,' : ''} and explains what they read.`;
-  if (anomaly === undefined || proof === undefined || usesFinalReads) return { rule: 'cycle', operations: [], conclusion };
+  if (anomaly === undefined || proof === undefined || usesFinalReads)
+    return tellDivergence(part, conclusion) ?? { rule: 'cycle', operations: [], conclusion };
   const [first, second] = proof.transactions.map((transaction) => translation.operations[transaction]);
   if (anomaly.rule === 'lost-update' && first !== undefined && second !== undefined) {
     const both = `${nameOf(part.history, first)} and ${nameOf(part.history, second)}`;
@@ -195,6 +196,23 @@ function tellCycle(part: ReadsFrom, level: WeakLevel): Story {
     proof: { edges: edges.map(simplify), isCycle, ...defined({ cases: simpleCases }) },
     conclusion,
   };
+}
+
+/** For two final reads of concurrent writes, of which neither is known to be the newer one. */
+function tellDivergence({ history, happened }: ReadsFrom, conclusion: string): Story | undefined {
+  const finalReads = [...happened.keys()].filter((operation) => history.finalReads.has(operation));
+  for (const read of finalReads) {
+    const other = differingFinalRead(finalReads, read);
+    if (other === undefined) continue;
+    const found = [read, other].map((each) => `${nameOf(history, each)} ${describeOperation(history, each)}`).join(', and ');
+    return {
+      rule: 'final-reads-differ',
+      operations: [read, other],
+      conclusion: `The final reads differ: ${found}. ${conclusion}`,
+      wrong: read,
+    };
+  }
+  return undefined;
 }
 
 /** What the story takes for granted: outcomes and reads that only other operations show, and choices. */

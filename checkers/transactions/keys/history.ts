@@ -47,6 +47,8 @@ export interface Source {
   readonly needs?: Condition;
 }
 
+type Call = ReturnType<typeof pair>[number];
+
 export class KeyHistory {
   readonly model: Model;
   readonly events: readonly ParsedEvent[];
@@ -64,9 +66,12 @@ export class KeyHistory {
   constructor(model: Model, events: readonly ParsedEvent[]) {
     this.model = model;
     this.events = events;
-    for (const call of pair(events)) this.#add(call);
+    const phase = events.findLastIndex(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'final-reads');
+    const calls = pair(events);
+    const repeated = phase === -1 ? undefined : this.#repeatedReads(calls.filter(({ invoke }) => invoke > phase));
+    for (const call of calls) if (repeated?.has(call) !== true) this.#add(call);
     for (const key of this.keys.values()) this.#demandTexts(key);
-    this.finalFrom = this.#findFinalReads();
+    this.finalFrom = this.#findFinalReads(phase);
   }
 
   observationOf(reader: KeyOperation, condition: Condition): Observation {
@@ -106,7 +111,7 @@ export class KeyHistory {
     return [...writes, ...suffixes.flatMap((suffix) => appendsByText.get(suffix) ?? [])].sort((a, b) => a.id - b.id);
   }
 
-  #add(call: ReturnType<typeof pair>[number]): void {
+  #add(call: Call): void {
     const { model, operations } = this;
     const { invoke, complete, invocation } = call;
     const recorded = asOperation(call);
@@ -141,18 +146,34 @@ export class KeyHistory {
     for (const { change, conditions } of writes) if (change?.kind === 'append') conditions.push(text);
   }
 
-  /** A run repeats a final read while nodes differ, so only the last one of a key at each node counts. Returns `finalFrom`. */
-  #findFinalReads(): number {
-    const { events, finalReads } = this;
-    const phase = events.findLastIndex(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'final-reads');
-    const lastReads = new Map<string, KeyOperation>();
-    for (const operation of this.operations) {
-      const { key, invoke, complete = invoke, process, change } = operation;
-      if (change !== undefined) continue;
-      if (isMarkedFinal(events[invoke]) || isMarkedFinal(events[complete])) finalReads.add(operation);
-      else if (phase !== -1 && invoke > phase) lastReads.set(`${events[complete]?.node ?? process} ${key.name}`, operation);
+  /**
+   * A run repeats a final read while nodes differ, so only the last answer for a key at each node counts. The others are left out, because
+   * they would follow the load too, through the earlier final reads of their session.
+   */
+  #repeatedReads(calls: readonly Call[]): Set<Call> {
+    const { model, events } = this;
+    const repeated = new Set<Call>();
+    const lastReads = new Map<string, Call>();
+    for (const call of calls) {
+      const { invocation, invoke, complete = invoke } = call;
+      const candidate = asCandidate(model, call, asOperation(call));
+      if (candidate === undefined || candidate.unknown || model.effect?.(candidate.operation)?.kind !== 'read') continue;
+      const place = `${events[complete]?.node ?? invocation.process} ${invocation.key}`;
+      const earlier = lastReads.get(place);
+      if (earlier !== undefined) repeated.add(earlier);
+      lastReads.set(place, call);
     }
-    for (const read of lastReads.values()) finalReads.add(read);
+    return repeated;
+  }
+
+  /** `phase`: the position at which the final reads of a run begin, or -1. Returns `finalFrom`. */
+  #findFinalReads(phase: number): number {
+    const { events, finalReads } = this;
+    for (const operation of this.operations) {
+      const { invoke, complete = invoke, change } = operation;
+      const isFinal = (phase !== -1 && invoke > phase) || isMarkedFinal(events[invoke]) || isMarkedFinal(events[complete]);
+      if (isFinal && change === undefined) finalReads.add(operation);
+    }
     return [...finalReads].reduce((first, { invoke }) => Math.min(first, invoke), phase === -1 ? events.length : phase);
   }
 }
