@@ -45,13 +45,28 @@ describe.each(['sequential', 'causal'])('%s', (level) => {
     expect(judge(history(...operations), level)).toBe(expected);
   });
 
+  const phase = (name: string, more = {}) => ({ process: 'nemesis', type: 'info', f: 'phase', value: { name, ...more } });
+
+  it.each([
+    ['final-reads-differ', '0 write x 1 info', false],
+    ['valid', '0 write x 1 info', undefined],
+    ['valid', '0 write x 1', true],
+  ])('is %s if final reads differ about %s, and the run ends with mayLag: %s', (expected, write, mayLag) => {
+    const finalReads = history('1 read x -', '2 read x 1');
+    expect(judge([...history(write), phase('final-reads'), ...finalReads, phase('stop', { mayLag })], level)).toBe(expected);
+  });
+
+  it('keeps a final read that a later write has made good', () => {
+    const afterLoad = history('1 read x -', '2 write x 2', '1 read x 2');
+    expect(judge([...history('0 write x 1'), phase('final-reads'), ...afterLoad], level)).toBe('acknowledged-write-lost');
+  });
+
   it.each([
     ['valid', '1 read x 1'],
     ['final-reads-differ', '1 read x -'],
   ])('is %s if a run repeats a stale final read as %s', (expected, repeat) => {
-    const phase = { process: 'nemesis', type: 'info', f: 'phase', value: { name: 'final-reads' } };
     const finalReads = history('0 read x 1', '1 read y -', '1 read x -', '0 read x 1', repeat);
-    expect(judge([...history('0 write x 1'), phase, ...finalReads], level)).toBe(expected);
+    expect(judge([...history('0 write x 1'), phase('final-reads'), ...finalReads], level)).toBe(expected);
   });
 
   it('tries each source of a repeated value', () => {

@@ -4,8 +4,8 @@ import { mustFitMemory } from 'porcupine-wasm/files';
 import { defined, type Finding, type Verdict } from '../../../src/core/index.ts';
 import type { Limits } from '../budget.ts';
 import { holds } from './conditions.ts';
-import { type Decision, decide, type Refuted, type WeakLevel } from './decide.ts';
-import { findingOf, keyRules } from './findings.ts';
+import { type Decision, decide, type WeakLevel } from './decide.ts';
+import { findingOf, findingOfLastingDifference, keyRules } from './findings.ts';
 import { KeyHistory } from './history.ts';
 
 /** The models whose keys hold one value that is read and written. */
@@ -29,15 +29,17 @@ export function checkKeys(model: Model, events: readonly ParsedEvent[], level: W
   mustFitMemory(BYTES_PER_EVENT * events.length);
   const history = new KeyHistory(model, events);
   const decision = decide(history, level, limits);
-  if (decision.verdict === 'invalid') return { history, decision, verdict: 'invalid', explain: (lines) => explain(decision, level, lines) };
+  if (decision.verdict === 'invalid' || findingOfLastingDifference(history, level) !== undefined)
+    return { history, decision, verdict: 'invalid', explain: (lines) => explain(history, decision, level, lines) };
   const reason = decision.verdict === 'unknown' ? describeLimit(decision, level) : whyNoWriteTested(history);
   const verdict = reason === undefined ? 'valid' : 'unknown';
   return { history, decision, verdict, ...defined({ reason }), explain: () => ({ reason, findings: [] }) };
 }
 
-function explain({ examples }: Refuted, level: WeakLevel, lines: readonly number[] | undefined): ReturnType<KeyCheck['explain']> {
-  const all = examples.toSorted((a, b) => a.happened.size - b.happened.size).map((part) => findingOf(part, level, lines));
-  const findings = Object.keys(keyRules).flatMap((rule) => all.find((finding) => finding.rule === rule) ?? []);
+function explain(history: KeyHistory, decision: Decision, level: WeakLevel, lines?: readonly number[]): ReturnType<KeyCheck['explain']> {
+  const examples = decision.verdict === 'invalid' ? decision.examples.toSorted((a, b) => a.happened.size - b.happened.size) : [];
+  const all = [...examples.map((part) => findingOf(part, level, lines)), findingOfLastingDifference(history, level, lines)];
+  const findings = Object.keys(keyRules).flatMap((rule) => all.find((finding) => finding?.rule === rule) ?? []);
   return { reason: `not ${level}: ${findings.map(({ about }) => about?.anomaly).join(', ')}`, findings };
 }
 

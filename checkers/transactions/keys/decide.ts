@@ -21,7 +21,7 @@ export type Decision =
   | { readonly verdict: 'unknown'; readonly limit: Limit; readonly hasOpenReads: boolean }
   | Refuted;
 
-export interface Refuted {
+interface Refuted {
   readonly verdict: 'invalid';
   /** Parts of the history that violate the level. One with `choices` does so for these, and the search has refuted the others too. */
   readonly examples: readonly ReadsFrom[];

@@ -1,12 +1,19 @@
 /** Turns a part of a history that violates its level into a finding: its operations, and one sentence for each step of the proof. */
-import { type DependencyView, defined, type Finding, type TransactionsEvidence, type TransactionView } from '../../../src/core/index.ts';
+import {
+  type DependencyView,
+  defined,
+  type Finding,
+  getOrInsert,
+  type TransactionsEvidence,
+  type TransactionView,
+} from '../../../src/core/index.ts';
 import { proofFor } from '../check.ts';
 import { anomalyFinding } from '../explain.ts';
 import { isSameCondition, meets } from './conditions.ts';
 import { checkPart, type WeakLevel } from './decide.ts';
 import { type Cause, findMissedWrite, type Guarantee, type MissedWrite } from './guarantees.ts';
-import type { KeyHistory, KeyOperation } from './history.ts';
-import type { Read, ReadsFrom } from './reads-from.ts';
+import type { Key, KeyHistory, KeyOperation } from './history.ts';
+import { type Read, ReadsFrom } from './reads-from.ts';
 import { describeOperation, didChange, didFind, keyOf, nameOf, writeInWords } from './words.ts';
 
 export type KeyRule = Guarantee | 'final-reads-differ' | 'unwritten-value' | 'cycle';
@@ -58,9 +65,25 @@ interface Story {
 
 /** `lines`: that of each event, if the history is a file. */
 export function findingOf(part: ReadsFrom, level: WeakLevel, lines: readonly number[] | undefined): Finding {
-  const { history, unexplained } = part;
+  const { unexplained } = part;
   const missed = unexplained === undefined ? findMissedWrite(part) : undefined;
   const story = unexplained ? tellUnwritten(part, unexplained) : missed ? tellMissed(part, missed) : tellCycle(part, level);
+  return findingWith(story, part, level, lines);
+}
+
+/** Some order would explain such reads, if a write of unknown outcome came between them. But the run has waited for that to end. */
+export function findingOfLastingDifference(history: KeyHistory, level: WeakLevel, lines?: readonly number[]): Finding | undefined {
+  const firstReads = new Map<Key, KeyOperation>();
+  for (const read of history.awaitedReads) {
+    const first = getOrInsert(firstReads, read.key, () => read);
+    const story = tellDivergence(history, [first, read], 'They were repeated for as long as `convergence` allows.');
+    if (story !== undefined) return findingWith(story, new ReadsFrom(history, new Map(), [first, read]), level, lines);
+  }
+  return undefined;
+}
+
+function findingWith(story: Story, part: ReadsFrom, level: WeakLevel, lines: readonly number[] | undefined): Finding {
+  const { history } = part;
   const { rule, wrong, proof = { edges: [], isCycle: false } } = story;
   const { anomaly, title } = keyRules[rule];
   const others = [...part.happened.keys()].sort((a, b) => a.id - b.id);
@@ -121,9 +144,11 @@ function tellMissed({ history }: ReadsFrom, { guarantee, read, missed, path, why
   return { ...story, rule: 'final-reads-differ', operations: [...operations, other], conclusion: `${conclusion} ${differs}` };
 }
 
-/** A write is lost only if no node has it. */
-function differingFinalRead(finalReads: Iterable<KeyOperation>, { key, conditions: [own] }: KeyOperation): KeyOperation | undefined {
-  return [...finalReads].find((other) => other.key === key && other.conditions.some((each) => own && !isSameCondition(each, own)));
+/** A write is lost only if no node has it. A write that began between two reads would explain their difference. */
+function differingFinalRead(finalReads: Iterable<KeyOperation>, { id, key, conditions: [own] }: KeyOperation): KeyOperation | undefined {
+  const differs = (other: KeyOperation): boolean => other.conditions.some((each) => own && !isSameCondition(each, own));
+  const hasWriteBetween = (other: KeyOperation): boolean => key.writes.some((write) => write.id < id !== write.id < other.id);
+  return [...finalReads].find((other) => other.key === key && differs(other) && !hasWriteBetween(other));
 }
 
 function describeCause(history: KeyHistory, cause: Cause): string {
@@ -170,7 +195,7 @@ function tellCycle(part: ReadsFrom, level: WeakLevel): Story {
   const count = `No order of these ${part.happened.size} operations`;
   const conclusion = `${count} ${demand}${usesFinalReads ? ', has the final reads last,' : ''} and explains what they read.`;
   if (anomaly === undefined || proof === undefined || usesFinalReads)
-    return tellDivergence(part, conclusion) ?? { rule: 'cycle', operations: [], conclusion };
+    return tellDivergence(part.history, [...part.happened.keys()], conclusion) ?? { rule: 'cycle', operations: [], conclusion };
   const [first, second] = proof.transactions.map((transaction) => translation.operations[transaction]);
   if (anomaly.rule === 'lost-update' && first !== undefined && second !== undefined) {
     const both = `${nameOf(part.history, first)} and ${nameOf(part.history, second)}`;
@@ -199,8 +224,8 @@ function tellCycle(part: ReadsFrom, level: WeakLevel): Story {
 }
 
 /** For two final reads of concurrent writes, of which neither is known to be the newer one. */
-function tellDivergence({ history, happened }: ReadsFrom, conclusion: string): Story | undefined {
-  const finalReads = [...happened.keys()].filter((operation) => history.finalReads.has(operation));
+function tellDivergence(history: KeyHistory, operations: readonly KeyOperation[], conclusion: string): Story | undefined {
+  const finalReads = operations.filter((operation) => history.finalReads.has(operation));
   for (const read of finalReads) {
     const other = differingFinalRead(finalReads, read);
     if (other === undefined) continue;

@@ -1,8 +1,9 @@
 /** The operations of a history of keys, and an index of their writes. */
 import { type Effect, type Model, type ParsedEvent, words } from 'porcupine-wasm';
 import { asCandidate, asOperation, Numbering, pair } from 'porcupine-wasm/internal/reading';
-import { addTo, getOrInsert, isJsonObject } from '../../../src/core/index.ts';
+import { addTo, getOrInsert } from '../../../src/core/index.ts';
 import { type Change, type Condition, holds, isSameCondition, meets } from './conditions.ts';
+import { type Call, finalPhaseOf } from './final-reads.ts';
 
 /** An operation that may have had an effect, or that says something about the value of its key. */
 export interface KeyOperation {
@@ -47,8 +48,6 @@ export interface Source {
   readonly needs?: Condition;
 }
 
-type Call = ReturnType<typeof pair>[number];
-
 export class KeyHistory {
   readonly model: Model;
   readonly events: readonly ParsedEvent[];
@@ -59,6 +58,8 @@ export class KeyHistory {
   /** These reads follow every operation that was answered before the position `finalFrom`. */
   readonly finalReads: Set<KeyOperation> = new Set();
   readonly finalFrom: number;
+  /** The final reads that a run has repeated until they agreed, or until its deadline. */
+  readonly awaitedReads: readonly KeyOperation[];
   readonly keys: Map<string, Key> = new Map();
   readonly #values = new Numbering();
 
@@ -66,12 +67,12 @@ export class KeyHistory {
   constructor(model: Model, events: readonly ParsedEvent[]) {
     this.model = model;
     this.events = events;
-    const phase = events.findLastIndex(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'final-reads');
     const calls = pair(events);
-    const repeated = phase === -1 ? undefined : this.#repeatedReads(calls.filter(({ invoke }) => invoke > phase));
-    for (const call of calls) if (repeated?.has(call) !== true) this.#add(call);
+    const { start, outdated, awaited } = finalPhaseOf(model, events, calls);
+    for (const call of calls) if (!outdated.has(call)) this.#add(call);
     for (const key of this.keys.values()) this.#demandTexts(key);
-    this.finalFrom = this.#findFinalReads(phase);
+    this.finalFrom = this.#findFinalReads(start);
+    this.awaitedReads = [...this.finalReads].filter(({ invoke }) => awaited.has(invoke));
   }
 
   observationOf(reader: KeyOperation, condition: Condition): Observation {
@@ -144,26 +145,6 @@ export class KeyHistory {
     const text = { kind: 'text' } as const;
     if ([undefined, ...writes].every((write) => this.asSource(write, text) !== undefined)) return;
     for (const { change, conditions } of writes) if (change?.kind === 'append') conditions.push(text);
-  }
-
-  /**
-   * A run repeats a final read while nodes differ, so only the last answer for a key at each node counts. The others are left out, because
-   * they would follow the load too, through the earlier final reads of their session.
-   */
-  #repeatedReads(calls: readonly Call[]): Set<Call> {
-    const { model, events } = this;
-    const repeated = new Set<Call>();
-    const lastReads = new Map<string, Call>();
-    for (const call of calls) {
-      const { invocation, invoke, complete = invoke } = call;
-      const candidate = asCandidate(model, call, asOperation(call));
-      if (candidate === undefined || candidate.unknown || model.effect?.(candidate.operation)?.kind !== 'read') continue;
-      const place = `${events[complete]?.node ?? invocation.process} ${invocation.key}`;
-      const earlier = lastReads.get(place);
-      if (earlier !== undefined) repeated.add(earlier);
-      lastReads.set(place, call);
-    }
-    return repeated;
   }
 
   /** `phase`: the position at which the final reads of a run begin, or -1. Returns `finalFrom`. */

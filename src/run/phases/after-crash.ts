@@ -24,7 +24,9 @@ import {
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
+import { allowsStaleReads } from '../plan/key-level.ts';
 import { ConvergenceWrites } from './convergence-writes.ts';
+import { readUntilEqual } from './equal-reads.ts';
 import { type FinalReadsResult, finalRounds, readEverywhere } from './final-reads.ts';
 import { awaitConvergence, type Convergence } from './majority-phase.ts';
 import { brokenResult, type RunPhasesResult } from './phases-result.ts';
@@ -276,9 +278,12 @@ class Recovery {
     const nodes = this.#inService(plan.system.nodes);
     const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
     const again = threads[0]?.continuation.bind(threads[0]);
+    const patience = { bound: { ms: plan.phases.convergenceMs }, mayAgree: () => !this.#isOver };
     for (const operations of rounds.filter(({ length }) => length > 0)) {
       const reads = { threads, nodes, operations, again, clock: cluster.clock, boundMs, mayRecover: () => !this.#isOver };
-      const { undone, answers, bypassed } = await new Promise<FinalReadsResult>((resolve) => readEverywhere(reads, resolve));
+      const { undone, answers, bypassed } = await new Promise<FinalReadsResult>((resolve) =>
+        allowsStaleReads(plan.checkers) ? readUntilEqual(reads, patience, resolve) : readEverywhere(reads, resolve),
+      );
       const isAnswered = bypassed.length > 0 || [...answers.values()].some(({ okCount }) => okCount > 0);
       const error =
         [...answers.values()].flatMap(({ unanswered }) => unanswered).find((each) => each !== 'not-leader') ??

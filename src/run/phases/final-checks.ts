@@ -26,9 +26,9 @@ import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
 import { allowsStaleReads } from '../plan/key-level.ts';
 import { ConvergenceWrites } from './convergence-writes.ts';
-import { Differences, readUntilEqual } from './equal-reads.ts';
+import { readUntilEqual } from './equal-reads.ts';
 import { feedersOf } from './feeders.ts';
-import { finalRounds, readEverywhere } from './final-reads.ts';
+import { type FinalReadsResult, finalRounds, readEverywhere } from './final-reads.ts';
 import type { KnownHangs } from './known-hangs.ts';
 import type { LivenessEvidence } from './liveness.ts';
 import { convergenceBound } from './majority-phase.ts';
@@ -72,12 +72,18 @@ export class FinalChecks {
   readonly #overdue = new Set<string>();
   /** The workers whose restart has cleared a known backlog. Undefined until that was tried. */
   #hungWorkers: readonly NodeId[] | undefined;
+  #mayLag: boolean | undefined;
 
   constructor(options: FinalChecksOptions) {
     this.#options = options;
     this.#probes = new WriteProbes({ ...options, clock: options.cluster.clock });
     const drawWrite = (thread: ClientThread): Operation | undefined => this.#probes.draw(thread);
     this.convergenceWrites = new ConvergenceWrites({ ...options, clock: options.cluster.clock, drawWrite });
+  }
+
+  /** Only where reads may be stale: true during the final reads, and false once the nodes have had their time to agree. */
+  get mayLag(): boolean | undefined {
+    return this.#mayLag;
   }
 
   /**
@@ -184,11 +190,7 @@ export class FinalChecks {
     if (isOver()) return;
     const { rounds, boundMs: usualMs } = finalRounds(plan, workload, recorder.keys);
     const boundMs = usualMs + this.#options.backoffLeftMs();
-    const differences = new Differences();
-    const again = (operation: Operation, completion: Completion): Operation | undefined => {
-      if (allowsStaleReads(plan.checkers)) differences.note(operation, completion);
-      return this.#continue(operation, completion);
-    };
+    const again = (operation: Operation, completion: Completion): Operation | undefined => this.#continue(operation, completion);
     const reads = { threads, nodes: fitNodes(), operations: rounds[round] ?? [], again, clock: cluster.clock, boundMs };
     // More time changes nothing if the nodes have not converged, or if the module's client has never been answered.
     const isOpen = () => evidence.convergence?.state !== 'apart' && (recorder.tally.ok > 0 || plan.system.from === undefined);
@@ -199,8 +201,9 @@ export class FinalChecks {
     const mustServe = (node: NodeId, read: Operation, answerers: readonly NodeId[]): boolean =>
       areRolesKnown && activity.readRouting.mustServe(node, read, answerers, servers.length);
     if (round === 0) evidence.unreadNodes = new Set();
-    readEverywhere({ ...reads, mayRecover, mustServe }, ({ undone, answers, bypassed }) => {
+    const conclude = ({ undone, answers, bypassed }: FinalReadsResult): void => {
       if (isOver()) return;
+      this.#mayLag &&= false;
       evidence.bypassed = bypassed;
       // A node that ended in the meantime is reported for that instead.
       evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
@@ -209,13 +212,13 @@ export class FinalChecks {
       }
       if (undone > 0) this.#ofReads.push(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
       for (const remark of this.#ofReads) this.remarks.add(remark);
-      if (round + 1 < rounds.length) return this.#readRound(done, round + 1);
-      const deadline = new Deadline(cluster.clock, convergenceBound(plan, this.#options.timeoutFactor()));
-      const mayAgree = (): boolean => !isOver() && isOpen() && !deadline.isExpired();
-      readUntilEqual({ ...reads, mayRecover }, differences, mayAgree, () => {
-        if (!isOver()) done();
-      });
-    });
+      if (round + 1 < rounds.length) this.#readRound(done, round + 1);
+      else done();
+    };
+    if (!allowsStaleReads(plan.checkers)) return readEverywhere({ ...reads, mayRecover, mustServe }, conclude);
+    this.#mayLag = true;
+    const patience = { bound: convergenceBound(plan, this.#options.timeoutFactor()), mayAgree: () => !isOver() && isOpen() };
+    readUntilEqual({ ...reads, mayRecover, mustServe }, patience, conclude);
   }
 
   #continue(operation: Operation, completion: Completion): Operation | undefined {

@@ -6,6 +6,7 @@ import {
   Deadline,
   finalOperations,
   GRACE_FACTOR,
+  type Json,
   type Ms,
   type NodeId,
   type Operation,
@@ -22,6 +23,8 @@ export interface FinalReads {
   readonly operations: readonly Operation[];
   /** The read that continues a completed one at the same node, if any. */
   readonly again?: ((operation: Operation, completion: Completion) => Operation | undefined) | undefined;
+  /** `node` is the one that has answered. */
+  readonly onAnswer?: (read: Operation, node: NodeId, value: Json) => void;
   readonly clock: Clock;
   readonly boundMs: Ms;
   /** Whether the failed reads of this node are still worth another try. Default: true. */
@@ -132,6 +135,7 @@ export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResul
       if (completion.type === 'ok') {
         if (answered.get(read.first)?.includes(node) !== true) addTo(answered, read.first, node);
         if (counted !== undefined) counted.okCount += 1;
+        reads.onAnswer?.(operation, answerer ?? node, completion.value);
       } else {
         // A replica that refuses a change, such as a dequeue, refers its client to another node, whichever error it uses for that.
         const error = isReferral(operation, completion) ? 'not-leader' : completion.error;

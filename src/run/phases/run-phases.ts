@@ -723,7 +723,7 @@ class Phases implements RunPhases {
     const plan = decisions.toPlan();
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
     const remarks = [...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks(), ...this.#hangs.remarks(), ...this.#waits.remarks];
-    this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks() }));
+    this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks(), mayLag: this.#checks.mayLag }));
     for (const thread of this.#threads) thread.close();
     const evidence = this.#wholeEvidence();
     const faults = markedIfOutside(this.#nemesis.reports(), plan, system);

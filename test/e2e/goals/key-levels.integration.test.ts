@@ -27,6 +27,18 @@ it('fails the control, and shrinks it', async () => {
   expect((await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '5s')).code).toBe(0);
 });
 
+const calm = ['--nodes', '3', '--nemesis', 'none', '--explore', 'random', '--time-limit', '2s', ...simulated];
+
+it('waits for replicas whose statuses do not show their lag', async () => {
+  const { code, stdout } = await systems.run('--system', systems.lagging(), ...calm);
+  expect(code, stdout).toBe(0);
+});
+
+it('fails a replica that never gets the writes of a key', async () => {
+  const { verdict } = await systems.run('--system', systems.lagging('drops'), ...calm);
+  expect(verdict.results['sequential-consistency']?.findings.map(({ rule }) => rule)).toContain('final-reads-differ');
+});
+
 it.each([
   [{}, 'sequential-consistency'],
   [{ consistency: 'causal' }, 'causal-consistency'],

@@ -64,6 +64,33 @@ export class GoalSystems {
     );
   }
 
+  /** A sequentially consistent store, whose statuses do not show that its replicas lag. */
+  lagging(flaw = ''): string {
+    return this.#write(
+      'mjs',
+      `import { defineSystem, error, httpClient, ok } from 'faultline/system';
+      export default defineSystem({
+        name: 'lagging', operations: ['read', 'write'], keyConsistency: () => 'sequential',
+        launch: ({ node, ports, peers, dataFolder }) => ({
+          file: process.execPath,
+          args: [${JSON.stringify(join(this.folder, 'lagging.mjs'))}],
+          env: { NODE: node, PORT: String(ports.client), PEER_PORT: String(ports.peer), PRIMARY: peers.n1 ?? '', DATA: dataFolder, FLAW: '${flaw}' },
+          listens: { client: ports.client, peer: ports.peer },
+        }),
+        client: httpClient(() => {
+          let position = 0;
+          return {
+            request: (operation) => ({ method: 'POST', path: '/' + encodeURIComponent(JSON.stringify({ ...operation, position })) }),
+            result(_, { body }) {
+              position = Math.max(position, body.position ?? 0);
+              return body.error === undefined ? ok(body.value) : error(body.error);
+            },
+          };
+        }),
+      });`,
+    );
+  }
+
   /** A store with snapshots and members. Its fault for members is that of the guide. */
   roster(flaw: string, fields = ''): string {
     const guide = readFileSync(new URL('../../../docs/guides/snapshots-and-members.md', import.meta.url), 'utf8');
