@@ -95,7 +95,7 @@ export class CountedRuns {
     if (failure !== undefined) outcomes.push('broken');
     const error = this.#error ?? (failure && { code: failure.code, message: failure.message });
     const checked = checkCampaign(gate, outcomes);
-    const isBadInput = error?.code === descriptionMistake || error?.code === attachRefused;
+    const isBadInput = [descriptionMistake, attachRefused, 'unsupported-workload'].includes(error?.code ?? '');
     const exitCode = checked.outcome === 'broken' && isBadInput ? badUsageExitCode : checked.exitCode;
     // Runs that were left out are holes in the array.
     const runs = Object.values(this.#runs ?? []);

@@ -187,7 +187,7 @@ export function adviceOnOpenGoals({ goals }: Pick<RunVerdict, 'goals'>): string[
 function checkerParts(verdict: RunVerdict, verbose: boolean, colors: Colors): Part[] {
   // After a mistake of the module or its client program, or a failed start, the checkers only say that the run ended early.
   const cause = verdict.outcome === 'broken' && !verbose ? causeOfFailure(verdict.code) : undefined;
-  const isMistake = cause === 'module' || cause === 'client' || cause === 'description' || cause === 'target';
+  const isMistake = cause === 'module' || cause === 'client' || cause === 'description' || cause === 'workload' || cause === 'target';
   if (isMistake || (cause === 'service' && verdict.ops.ok === 0)) return [];
   // Goals say what a pass would need.
   const isMoot = !verbose && verdict.outcome === 'violation';

@@ -43,7 +43,7 @@ const lineEnds = /\s*[\r\n\u2028\u2029]\s*/g;
 const HEADLINE_CHARS_MAX = 400;
 
 /** Which part caused a run to end without a result. */
-export type FailureCause = 'service' | 'node' | 'client' | 'module' | 'description' | 'target' | 'host' | 'simulation' | 'harness';
+export type FailureCause = 'service' | 'node' | 'client' | 'module' | 'description' | 'workload' | 'target' | 'host' | 'simulation' | 'harness';
 
 /** The cause by error code. Every other code is a failure of Faultline or of the machine that it runs on. */
 const causes: Readonly<Record<string, FailureCause>> = {
@@ -67,6 +67,7 @@ const causes: Readonly<Record<string, FailureCause>> = {
   'fault-not-ended': 'module',
   uncaught: 'module',
   'description-mistake': 'description',
+  'unsupported-workload': 'workload',
   'attach-refused': 'target',
   'host-lost': 'host',
   'lease-expired': 'host',
@@ -82,6 +83,7 @@ const openings: Readonly<Record<FailureCause, string>> = {
   client: 'Your client program ended the run',
   module: "Your system's module made a mistake",
   description: 'The description of your system has a mistake',
+  workload: 'The system cannot serve this workload',
   target: 'The cluster was not attached',
   host: 'Faultline lost control of the attached cluster',
   simulation: 'The simulation stopped',

@@ -51,6 +51,11 @@ it.each([
   expect(plan.checkers.filter((name) => /consistency|linearizability/.test(name))).toEqual([checker]);
 });
 
+it('calls a workload that the client cannot serve bad input', async () => {
+  const { code, stdout } = await runCli(systems.folder, 'run', '--workload', 'closed-predicate', ...simulated);
+  expect([code, stdout]).toEqual([254, expect.stringContaining('The system cannot serve this workload')]);
+});
+
 it.each([
   ['set', 'sequential', 'expected a workload that is checked against a level (register, kv)'],
   ['list-append', 'sequential', 'for transactions, use strong-session-serializable'],
