@@ -14,13 +14,22 @@ const barriers: Readonly<Record<string, (session: Session) => Promise<unknown>>>
   nothing: async () => {},
 };
 
-export const client: System['client'] = keyValueClient<Session, { value: Json; version?: number }>(({ config: { beforeReads } }) => {
+export const client: System['client'] = keyValueClient<Session, { value: Json; version?: number }>(({ config, nodes }) => {
+  const { beforeReads, writesAt = '' } = config;
   const barrier = Object.hasOwn(barriers, String(beforeReads)) ? barriers[String(beforeReads)] : undefined;
   if (barrier === undefined)
     throw badInput('bad-config', `beforeReads: expected one of ${Object.keys(barriers).join(', ')}, got ${JSON.stringify(beforeReads)}`);
+  const writer = nodes.find((node) => node === writesAt);
+  if (writesAt !== '' && writer === undefined)
+    throw badInput('bad-config', `writesAt: expected one of ${nodes.join(', ')}, got ${JSON.stringify(writesAt)}`);
+  const onlyReading = new WeakSet<Session>();
   const mayUse = beforeReads === 'zxid' ? followSessions() : () => true;
   return {
-    open: (address) => Session.open(address),
+    async open(address, node) {
+      const session = await Session.open(address);
+      if (writer !== undefined && node !== writer) onlyReading.add(session);
+      return session;
+    },
     read: (session, key) =>
       barrier(session)
         .then(() => session.get(znodePath(key)))
@@ -28,7 +37,8 @@ export const client: System['client'] = keyValueClient<Session, { value: Json; v
           if (!mayUse(session)) return error('temporarily-unavailable');
           return znode === undefined ? { value: null } : { value: JSON.parse(znode.data), version: znode.version };
         }, ifReset('refused')),
-    writeIf(session, key, value, { version }) {
+    async writeIf(session, key, value, { version }) {
+      if (writer !== undefined && onlyReading.has(session)) return error('not-leader', { hint: writer });
       const path = znodePath(key);
       const data = JSON.stringify(value);
       return (version === undefined ? session.create(path, data) : session.set(path, data, version)).catch(ifReset('reset'));

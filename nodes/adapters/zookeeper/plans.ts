@@ -18,6 +18,13 @@ export const plans: Readonly<Record<string, DirectedPlan>> = {
     description: "Clients read as ZooKeeper's own client does, and a follower is partitioned from the leader. That is sequential.",
     config: { beforeReads: 'zxid', tickMs: 500 },
   },
+  // The control of `ordinary-reads`. It passes with `beforeReads: zxid`.
+  'reads-in-another-session': {
+    ...partitionedFollower,
+    description: 'Clients write at one server and read at another, which may be behind them. That is not even sequential.',
+    config: { beforeReads: 'nothing', writesAt: 'n3', tickMs: 500 },
+    faults: [{ ...partitionedFollower.faults[0], target: ['n1'] }],
+  },
   // The control: ZooKeeper does not promise linearizability for this way of reading.
   'reads-without-sync': {
     ...partitionedFollower,

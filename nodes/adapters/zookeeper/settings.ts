@@ -18,6 +18,8 @@ export const defaultConfig = {
    * sends nothing, but avoids a server that is behind the client, as ZooKeeper's own client does. Such reads are checked as sequential.
    */
   beforeReads: 'write',
+  /** A node that gets all writes, like `n3`. A client then has one session for its writes, and another for its reads. */
+  writesAt: '',
   /** `snapCount`: after at most so many transactions, a server writes a snapshot and begins a new log file. */
   snapshotCount: 100_000,
   /** `maxBatchSize`: how many transactions a server writes before it syncs its log. 0 keeps the default. */

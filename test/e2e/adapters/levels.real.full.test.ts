@@ -30,3 +30,9 @@ it("ZooKeeper's ordinary reads are sequential, and not linearizable", async ({ s
   expect(outcome, runs[0]?.explanation).toBe('pass');
   expect(await checkAt('linearizable')).toMatchObject({ code: 1 });
 });
+
+it('a ZooKeeper client that reads in another session misses its own writes', async ({ skip }) => {
+  const options = ['--plan', 'reads-in-another-session', '--consistency', 'sequential'];
+  const { outcome, runs } = await runSystem(folder.path, 'zookeeper', options, skip);
+  expect([outcome, runs[0]?.headline]).toEqual(['violation', expect.stringMatching(/Read your writes|Monotonic/)]);
+});
