@@ -4,6 +4,7 @@ import {
   BUSY_FACTOR,
   drawItem,
   type FaultStep,
+  type JsonObject,
   type LoadPlan,
   type Ms,
   type NodeId,
@@ -16,6 +17,7 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { drawFromTable, latestStartOf } from '../../nemesis/index.ts';
+import { demandsTooMuch, workloadNamed } from '../../run/index.ts';
 
 const concurrencies = [1, 2, 3, 4, 4, 5, 6, 8, 12];
 const rates = [20, 30, 40, 60];
@@ -94,8 +96,9 @@ export function withBusyTimes(load: LoadPlan, seed: number, begins: Ms[], { fail
 /** One run in eight uses another workload than usual: some mistakes concern only locks, queues or transactions. */
 const otherChoices = [true, ...Array.from({ length: 7 }, () => false)];
 
-export function drawOther(seed: number, usual: string, { catalog: { otherWorkloads = [] } }: ResolvedSystem): string {
-  const others = otherWorkloads.filter((name) => name !== usual);
+export function drawOther(seed: number, usual: string, system: ResolvedSystem, settings: JsonObject): string {
+  const { otherWorkloads = [] } = system.catalog;
+  const others = otherWorkloads.filter((name) => name !== usual && !demandsTooMuch(workloadNamed(name, system), system, settings));
   return others.length > 0 && drawFromTable(seed, 'other', otherChoices) ? drawFromTable(seed, 'workload', others) : usual;
 }
 

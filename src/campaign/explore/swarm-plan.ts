@@ -121,10 +121,6 @@ function aimsForModule({ catalog: { scenarios = [] } }: ResolvedSystem, request:
 /** The entry with its settings drawn. A schedule written by hand keeps the cluster and the duration that it was written for. */
 function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): SuiteEntry {
   const { system } = resolveSystemAndWorkload(entry, systems);
-  const workload = workloadNamed(
-    kept.workload.name === undefined ? drawOther(seed, entry.workload.name, system) : entry.workload.name,
-    system,
-  );
   const byHand = entry.nemesis.kind === 'schedule';
   const nodes = kept.nodes
     ? entry.system.nodes
@@ -135,6 +131,8 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
         ),
       );
   const config = drawSettings(system, entry, seed, kept.config);
+  const usual = entry.workload.name;
+  const workload = workloadNamed(kept.workload.name === undefined ? drawOther(seed, usual, system, config) : usual, system);
   const timing = timingOf(system, config);
   return {
     ...entry,

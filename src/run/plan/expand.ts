@@ -38,11 +38,9 @@ import {
   planFormat,
   type ResolvedSystem,
   runsPrograms,
-  type ServicePromises,
   type SystemPlan,
   type Systems,
   selectedItem,
-  servicesWithClients,
   targetsOf,
   turnsIn,
   type Workload,
@@ -71,6 +69,7 @@ import {
   checkersFor,
   checksTransactions,
   chooseCheckers,
+  promisesToClients,
   requireDeclarations,
   workloadNamed,
 } from './systems.ts';
@@ -205,11 +204,6 @@ function withEarlyRestarts(plan: Plan, entry: SuiteEntry): Plan {
   const isApplication = workload.invariants !== undefined;
   if (known === undefined || !isApplication || !hasDefaultScenarios || entry.phases.convergenceMs !== undefined) return plan;
   return { ...plan, phases: { ...plan.phases, restartsHangsEarly: true } };
-}
-
-/** What the service that gets the workload promises. Only actions go to several services, and no checker of theirs asks for a promise. */
-function promisesToClients(system: ResolvedSystem): ServicePromises {
-  return servicesWithClients(system)[0]?.promises ?? {};
 }
 
 /** The system and the workload that an entry names. */

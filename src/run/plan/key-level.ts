@@ -1,11 +1,26 @@
 /** Chooses the checker for single operations on keys: `linearizability`, unless the user or the module has named a weaker level. */
-import { badInput, checkerOfKeyLevel, isKeyLevel, type KeyLevel, type Workload } from '../../core/index.ts';
+import {
+  badInput,
+  checkerOfKeyLevel,
+  isKeyLevel,
+  type JsonObject,
+  type KeyLevel,
+  type ResolvedSystem,
+  type Workload,
+} from '../../core/index.ts';
 import { keyModels } from '../../registry/index.ts';
+import { promisesToClients } from './systems.ts';
 
 const keyCheckers: readonly string[] = Object.values(checkerOfKeyLevel);
 
 export function hasKeyLevels({ model }: Pick<Workload, 'model'>): boolean {
   return typeof model === 'string' && keyModels.includes(model);
+}
+
+/** Whether the workload would be checked for linearizability, although the module promises less with these settings. */
+export function demandsTooMuch(workload: Workload, system: ResolvedSystem, settings: JsonObject): boolean {
+  const promised = promisesToClients(system).keyConsistency?.(settings) ?? 'linearizable';
+  return promised !== 'linearizable' && workload.checkers.includes('linearizability') && !hasKeyLevels(workload);
 }
 
 /** The checkers, with that of this level in place of the one for another. */

@@ -27,8 +27,10 @@ import {
   roundMs,
   runsPrograms,
   type ServiceObservation,
+  type ServicePromises,
   type SystemCatalog,
   type Systems,
+  servicesWithClients,
   stdioOf,
   targetsOf,
   type Workload,
@@ -379,4 +381,9 @@ export function recordedWorkload({ system, workload }: Plan): Pick<Workload, 'mo
 export function readOnlyOperations({ load }: Plan, { operations }: Pick<Workload, 'operations'>): (f: string, value: Json) => boolean {
   const scripted = new Map(load.script?.map(({ f, readOnly }) => [f, readOnly]));
   return (f, value) => operations[f]?.onlyReads?.(value) ?? scripted.get(f) ?? operations[f]?.readOnly === true;
+}
+
+/** What the service that gets the workload promises. Only actions go to several services, and no checker of theirs asks for a promise. */
+export function promisesToClients(system: ResolvedSystem): ServicePromises {
+  return servicesWithClients(system)[0]?.promises ?? {};
 }
