@@ -1,5 +1,5 @@
 /** Two questions that a reader has about a violation: what clients lost, and which node did it. */
-import { type Finding, isKnown, type RunVerdict } from '../core/index.ts';
+import { checkerOfKeyLevel, type Finding, isKnown, type RunVerdict } from '../core/index.ts';
 import { crash } from './kinds/crash.ts';
 import { askKind } from './kinds/index.ts';
 import { readAs } from './kinds/kind.ts';
@@ -26,7 +26,7 @@ export function describeClientLoss({ results, ops }: Pick<RunVerdict, 'results' 
   const stuck = results['liveness']?.findings ?? [];
   const isOfNodes = ({ trace, events }: Finding): boolean => trace !== undefined && events === undefined;
   if (!isOfNodes(leading) || !found.every((finding) => stuck.includes(finding) || isOfNodes(finding))) return undefined;
-  const answers = results['linearizability'];
+  const [answers] = Object.values(checkerOfKeyLevel).flatMap((name) => results[name] ?? []);
   if (answers === undefined) return 'Clients lost nothing, as far as the record shows.';
   return answers.verdict === 'valid'
     ? 'No client noticed: all answers are consistent, and only internal rules of the nodes were broken.'

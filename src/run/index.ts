@@ -43,7 +43,7 @@ export {
   type SystemRef,
   systemOf,
 } from './plan/expand.ts';
-export { demandsTooMuch } from './plan/key-level.ts';
+export { atPromisedLevel, demandsTooMuch } from './plan/key-level.ts';
 export { withOnlyScenario, withOnlyTurns } from './plan/one-scenario.ts';
 export { namesPowerCuts, needsPrivateMounts, withoutPowerCuts } from './plan/power-cuts.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';

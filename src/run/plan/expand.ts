@@ -58,7 +58,7 @@ import { changesAllKeys } from '../clients/own-keys.ts';
 import { blindCheckersOf, requireAttachable } from './attached-system.ts';
 import { withDefaultMajorityPhase, withJudgedWaits, withMajorityPhase } from './draw-majority.ts';
 import { planFaults } from './faults.ts';
-import { atKeyLevel, atNamedLevel, hasKeyLevels } from './key-level.ts';
+import { atNamedLevel, atPromisedLevel } from './key-level.ts';
 import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
 import { fittedToScenarios } from './scenarios.ts';
@@ -232,9 +232,7 @@ function withKeyLevel(
   settings: JsonObject,
 ): readonly string[] {
   if (entry.consistency !== undefined) return atNamedLevel(checkers, entry.consistency, workload);
-  const promised =
-    entry.checkers === undefined && hasKeyLevels(workload) ? promisesToClients(system).keyConsistency?.(settings) : undefined;
-  return promised === undefined ? checkers : atKeyLevel(checkers, promised);
+  return entry.checkers === undefined ? atPromisedLevel(checkers, workload, system, settings) : checkers;
 }
 
 /** Leaves out the operations that the system's client does not support, and those that would change the other data of an attached cluster. */

@@ -13,7 +13,7 @@ import { promisesToClients } from './systems.ts';
 
 const keyCheckers: readonly string[] = Object.values(checkerOfKeyLevel);
 
-export function hasKeyLevels({ model }: Pick<Workload, 'model'>): boolean {
+function hasKeyLevels({ model }: Pick<Workload, 'model'>): boolean {
   return typeof model === 'string' && keyModels.includes(model);
 }
 
@@ -24,8 +24,18 @@ export function demandsTooMuch(workload: Workload, system: ResolvedSystem, setti
 }
 
 /** The checkers, with that of this level in place of the one for another. */
-export function atKeyLevel(checkers: readonly string[], level: KeyLevel): string[] {
+function atKeyLevel(checkers: readonly string[], level: KeyLevel): string[] {
   return [...new Set(checkers.map((name) => (keyCheckers.includes(name) ? checkerOfKeyLevel[level] : name)))];
+}
+
+export function atPromisedLevel(
+  checkers: readonly string[],
+  workload: Workload,
+  system: ResolvedSystem,
+  settings: JsonObject,
+): readonly string[] {
+  const promised = hasKeyLevels(workload) ? promisesToClients(system).keyConsistency?.(settings) : undefined;
+  return promised === undefined ? checkers : atKeyLevel(checkers, promised);
 }
 
 /** For a run without transactions, whose user has named a level. */

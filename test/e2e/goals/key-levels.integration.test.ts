@@ -1,7 +1,8 @@
 /** Sequential and causal consistency in simulated runs, suites and stored runs. */
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { crashProgramOf } from '../../../src/cli/commands/crash/program.ts';
 import { runCli } from '../support/test-cli.ts';
 import { GoalSystems } from './test-systems.ts';
 
@@ -37,6 +38,12 @@ it('waits for replicas whose statuses do not show their lag', async () => {
 it('fails a replica that never gets the writes of a key', async () => {
   const { verdict } = await systems.run('--system', systems.lagging('drops'), ...calm);
   expect(verdict.results['sequential-consistency']?.findings.map(({ rule }) => rule)).toContain('final-reads-differ');
+});
+
+it('holds the trials of crash --system to the level of the module', async () => {
+  const system = resolve(systems.folder, systems.lagging());
+  const { program } = await crashProgramOf({ system, nodes: 3, bug: [], env: [], reporter: [], results: 'results' });
+  expect(program).toMatchObject({ plan: { checkers: ['sequential-consistency'] } });
 });
 
 it.each([

@@ -14,7 +14,15 @@ import {
   serviceOf,
 } from '../../../core/index.ts';
 import { diskOf, type SearchOptions } from '../../../crash/index.ts';
-import { buildPlan, checkerNames, faultSupport, nodeNames, resolvePlan, resolveSystemAndWorkload } from '../../../run/index.ts';
+import {
+  atPromisedLevel,
+  buildPlan,
+  checkerNames,
+  faultSupport,
+  nodeNames,
+  resolvePlan,
+  resolveSystemAndWorkload,
+} from '../../../run/index.ts';
 import type { CrashFlags } from '../../options/options.ts';
 import { chooseCampaignWorld, splitList, subjectArguments, subjectWithoutPlans } from '../../options/subject.ts';
 
@@ -86,7 +94,7 @@ async function systemProgram(
     phases: { ...base.phases, safetyMs: loadMs + steps.length * MAINTENANCE_MS, coreMs: 0, finalReadsMs: 0 },
     nemesis: { kind: 'schedule', steps },
     // The checkers of a protocol would miss the traces from before the crash.
-    checkers: checkerNames(workload.checkers).filter((checker) => !measuring.includes(checker)),
+    checkers: atPromisedLevel(checkerNames(workload.checkers), workload, system, config).filter((checker) => !measuring.includes(checker)),
   };
   const { plan } = resolvePlan(buildPlan(entry, seed, systems, world), systems);
   const ofServices = nodesWithJobs(plan.system).map((node) => [diskOf(node), serviceOf(system, node).nodes.fileSystem]);
