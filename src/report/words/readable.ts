@@ -43,7 +43,17 @@ const lineEnds = /\s*[\r\n\u2028\u2029]\s*/g;
 const HEADLINE_CHARS_MAX = 400;
 
 /** Which part caused a run to end without a result. */
-export type FailureCause = 'service' | 'node' | 'client' | 'module' | 'description' | 'workload' | 'target' | 'host' | 'simulation' | 'harness';
+export type FailureCause =
+  | 'service'
+  | 'node'
+  | 'client'
+  | 'module'
+  | 'description'
+  | 'workload'
+  | 'target'
+  | 'host'
+  | 'simulation'
+  | 'harness';
 
 /** The cause by error code. Every other code is a failure of Faultline or of the machine that it runs on. */
 const causes: Readonly<Record<string, FailureCause>> = {
