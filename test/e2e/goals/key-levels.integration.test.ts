@@ -42,7 +42,7 @@ it('fails a replica that never gets the writes of a key', async () => {
 
 it('holds the trials of crash --system to the level of the module', async () => {
   const system = resolve(systems.folder, systems.lagging());
-  const { program } = await crashProgramOf({ system, nodes: 3, bug: [], env: [], reporter: [], results: 'results' });
+  const { program } = await crashProgramOf({ system, nodes: 3, bug: [], reporter: [], results: 'results', budget: '1m', jobs: 1 });
   expect(program).toMatchObject({ plan: { checkers: ['sequential-consistency'] } });
 });
 
