@@ -48,8 +48,10 @@ function withMistake(change: (request: Request) => Request): typeof builtInSyste
   return new Map([['raft', resolved({ ...raft, simulate })]]);
 }
 
-// The reference protocols stream no changes.
-describe.each([...workloads.keys()].filter((name) => name !== 'watch'))('workload %s', (workload) => {
+/** The reference protocols stream no changes, and read by no predicate. The adapters' tests have those workloads. */
+const unserved = ['watch', 'closed-predicate'];
+
+describe.each([...workloads.keys()].filter((name) => !unserved.includes(name)))('workload %s', (workload) => {
   it('passes on correct systems', () => {
     // These queues remove an element even if the answer to its dequeue is lost.
     const expected = workload === 'total-queue' ? ['pass', 'excused loss'] : ['pass'];

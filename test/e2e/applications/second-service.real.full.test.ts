@@ -70,6 +70,11 @@ describe('in the plan', () => {
     expect(ofQueue.plan.workload.queue).toMatchObject({ delivery: 'exactly-once' });
   });
 
+  itCovers('keyConsistency', 'chooses the checker of its keys', async () => {
+    const { plan } = await planned(`${client}, keyConsistency: () => 'causal'`, ownClient('register'));
+    expect(plan.checkers.filter((name) => /consistency|linearizability/.test(name))).toEqual(['causal-consistency']);
+  });
+
   itCovers('transport', 'says whether single replies can be lost', async () => {
     const streams = async (transport: string) => (await planned(`${client}, ${transport}`, ownClient('register'))).support.clientStreams;
     expect([await streams("transport: 'stream'"), await streams("transport: 'http'")]).toEqual([true, false]);
