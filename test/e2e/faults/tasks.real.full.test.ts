@@ -153,7 +153,7 @@ describe('overlapping-tasks', () => {
 
   it('goes on after a known crash', async () => {
     const known = [{ checker: 'crashes', rule: 'node-died', reason: 'two backups' }];
-    const verdict = await run('crashes-in-overlap', overlaps, { known });
+    const verdict = await run('crashes-in-overlap', ['--scenario', 'overlapping-tasks', '--time-limit', '15s'], { known });
     expect(verdict.outcome).toBe('pass');
     expect(rulesOf(verdict).length).toBeGreaterThan(1);
   });
