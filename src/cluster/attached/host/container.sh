@@ -153,7 +153,12 @@ nft() {
   [ -n "$first" ] && ! has_our_network || return
   # The owner of a rootless engine has the capabilities in the user namespace of its containers.
   if [ "$(id -u)" = 0 ]; then as_owner=; else as_owner='--user --preserve-credentials'; fi
-  nsenter --target "${first%:*}" --net $as_owner nft "$@" || ! is_alive "$first"
+  nsenter --target "${first%:*}" --net $as_owner nft "$@" || is_ending
+}
+
+# A process leaves its network before it is gone: process 1 of a container still waits for the others.
+is_ending() {
+  ! is_alive "$first" || { [ ! -e "/proc/${first%:*}/net/dev" ] && await "$signal_s" are_gone "$first"; }
 }
 
 has_our_network() {
