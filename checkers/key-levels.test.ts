@@ -45,6 +45,17 @@ describe.each(['sequential', 'causal'])('%s', (level) => {
     expect(judge(history(...operations), level)).toBe(expected);
   });
 
+  it('names a missed write of the same client beside an earlier cycle', () => {
+    const cycle = ['0 write x 1', '1 write x 2', '2 read x 1', '2 read x 2', '3 read x 2', '3 read x 1'];
+    const missed = ['4 write y 1', '5 read y 1', '5 write y 2', '5 write z 1', '5 read y 1'];
+    const later = ['6 write u 1', '6 write u 2', '7 read u 2', '7 read u 1'];
+    expect(
+      judge(history(...cycle, ...missed, ...later), level)
+        .split(',')
+        .slice(0, 2),
+    ).toEqual(['read-your-writes', 'monotonic-reads']);
+  });
+
   const phase = (name: string, more = {}) => ({ process: 'nemesis', type: 'info', f: 'phase', value: { name, ...more } });
 
   it.each([

@@ -12,6 +12,7 @@ import type { Limit } from '../search/index.ts';
 import { asTransactions, type Translation } from './as-transactions.ts';
 import type { KeyHistory, KeyOperation, Observation, Source } from './history.ts';
 import { type Choices, ReadsFrom } from './reads-from.ts';
+import { stepsBack } from './steps-back.ts';
 import { KeyWords } from './words.ts';
 
 export type WeakLevel = 'causal' | 'sequential';
@@ -55,7 +56,14 @@ export function decide(history: KeyHistory, level: WeakLevel, limits: Limits): D
   }
   const decision = explore(first, new Map(), level, budget);
   if (decision.verdict !== 'invalid') return decision.verdict === 'valid' ? decision : { ...decision, hasOpenReads };
-  return { ...decision, examples: decision.examples.map((example) => smallest(example, level)) };
+  const examples = [...decision.examples, ...plainExamples(history, level)];
+  return { ...decision, examples: examples.map((example) => smallest(example, level)) };
+}
+
+function plainExamples(history: KeyHistory, level: WeakLevel): ReadsFrom[] {
+  const certain = new ReadsFrom(history, new Map());
+  const parts = stepsBack(certain).map((operations) => new ReadsFrom(history, new Map(), certain.withWitnesses(operations)));
+  return parts.filter((part) => violates(part, level));
 }
 
 function isLinearizable({ model, events }: KeyHistory, budget: Budget): boolean {
