@@ -41,7 +41,7 @@ export function queriesAmong(calls: readonly Call[], { plan, lastFaultAt }: Appl
   return calls.flatMap(({ invocation, completion }) => {
     if (completion?.type !== 'ok' || !isAnswer(completion.value)) return [];
     const asked = invocation.value as FinalQuery | null;
-    // A run that aims its faults also makes its final queries before a restart.
+    // A run with dynamic faults also makes its final queries before a restart.
     const isEarly = plan.aims !== undefined && completion.time < lastFaultAt;
     return { asked, isFinal: asked !== null && asked.control === undefined && !isEarly, answer: completion.value, completion };
   });

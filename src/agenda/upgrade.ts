@@ -5,7 +5,7 @@
 import {
   type Agenda,
   type AgendaItem,
-  type AimsPlan,
+  type DynamicFaultsPlan,
   defined,
   editionOf,
   type LeftOutReason,
@@ -66,7 +66,7 @@ function impliedProfile({ aims, system }: Plan): Agenda['profile'] {
   return aims?.hasFailovers === true ? 'failovers' : 'drawn';
 }
 
-function impliesGroup(aims: AimsPlan | undefined, group: ScenarioGroup): boolean {
+function impliesGroup(aims: DynamicFaultsPlan | undefined, group: ScenarioGroup): boolean {
   if (group === 'failover') return aims?.hasFailovers === true;
   if (group === 'database') return aims?.databaseScenarios !== undefined;
   return group === 'coverage' || aims?.outagesMs !== undefined;

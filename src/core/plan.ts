@@ -44,8 +44,11 @@ export interface Plan {
   readonly faultsDrawn?: true;
   /** For a seed of a swarm: the kinds of faults from which the seeds choose. Absent in plans of earlier releases. */
   readonly swarmKinds?: readonly string[];
-  /** The run adds faults until its goals are met. Absent: it has only `faults`. */
-  readonly aims?: AimsPlan;
+  /**
+   * The settings of the dynamic faults: those that the run chooses while it goes, for its scenarios and its open goals. Absent: the run
+   * has only the fixed `faults`.
+   */
+  readonly aims?: DynamicFaultsPlan;
   /** The load waits for the workers, and each kind of write must succeed again after the faults. Absent in plans of earlier releases. */
   readonly hasGoals?: true;
   /** The queries of the invariants are tested before they are believed. Absent in plans of earlier releases. */
@@ -69,7 +72,7 @@ export interface Plan {
 }
 
 /** What implies the agenda in a plan that has none. New plans repeat it here, for modules and scripts. */
-export interface EarlierAims {
+export interface EarlierAgendaFields {
   /** The run has the failover scenarios. */
   readonly hasFailovers?: true;
   /** The time that a system with services gets for `repeated-stalls`, beyond its time limit. */
@@ -80,7 +83,8 @@ export interface EarlierAims {
   readonly isChecked?: true;
 }
 
-export interface AimsPlan extends EarlierAims {
+/** Which faults a run may choose while it goes, and which it has chosen. A plan stores this under the key `aims`. */
+export interface DynamicFaultsPlan extends EarlierAgendaFields {
   /** The names of the random faults that may be added. */
   readonly randomFaults: readonly string[];
   /** How long such a fault lasts, unless it must outlast a failover. */
@@ -139,7 +143,7 @@ export function requiredScriptOf({ isShrunk, load }: Plan): LoadPlan['script'] {
 }
 
 /** The names of all random faults that a run may add. */
-export function faultNamesOf(aims: AimsPlan | undefined): string[] {
+export function faultNamesOf(aims: DynamicFaultsPlan | undefined): string[] {
   return aims === undefined ? [] : [...aims.randomFaults, ...(aims.scenarioFaults ?? [])];
 }
 
@@ -153,7 +157,7 @@ export function possibleFaults({ faults, aims, seed, system }: Pick<Plan, 'fault
 }
 
 /** The plan with all its faults at the times at which they began, and without further ones. */
-export function withoutAims({ aims, ...plan }: Plan): Plan {
+export function withFixedFaults({ aims, ...plan }: Plan): Plan {
   const added = plan.faults.filter(({ id }) => aims?.added.includes(id));
   const endsMs = added.map(({ when, forMs = 0 }) => ('atMs' in when ? when.atMs : 0) + forMs + (aims?.durationMs ?? 0));
   return { ...plan, phases: { ...plan.phases, safetyMs: Math.ceil(Math.max(plan.phases.safetyMs, ...endsMs)) } };

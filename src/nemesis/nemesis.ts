@@ -107,7 +107,7 @@ export interface Nemesis {
   /**
    * Begins the majority phase: ends every fault, gives up the steps that have not begun, begins the stops and cuts of the phase, and starts
    * every other node that is not lost. If a node does not come up, the error names it. Called at most once, before `endAll`.
-   * `core` replaces the plan's, if the run has aimed it.
+   * `core` replaces the plan's, if the run has chosen its nodes.
    */
   beginMajorityPhase(done: Done, core?: CorePlan): void;
   /**

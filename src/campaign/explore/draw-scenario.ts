@@ -1,7 +1,7 @@
 /** Narrows a plan with all scenarios to a short run of one of them. Successive seeds take the scenarios in turn. */
 
 import { registrationOf } from '../../agenda/index.ts';
-import { type Agenda, type AimsPlan, drawOrder, type Ms, type Plan, type ResolvedSystem, timingOf } from '../../core/index.ts';
+import { type Agenda, type DynamicFaultsPlan, drawOrder, type Ms, type Plan, type ResolvedSystem, timingOf } from '../../core/index.ts';
 import { skippedPhases, withMajorityPhase, withOnlyScenario, workloadNamed } from '../../run/index.ts';
 import type { Kept } from './kept.ts';
 import { singleScenarioNumber } from './seed-shares.ts';
@@ -45,10 +45,10 @@ export function withLongScenario(plan: Plan, name: string, system: ResolvedSyste
   return { ...alone, phases: { ...alone.phases, safetyMs }, aims: { ...alone.aims, drawnFrom: [name], overtimeMs: 0 } };
 }
 
-type PlanWithAims = Plan & { readonly aims: AimsPlan };
+type PlanWithDynamicFaults = Plan & { readonly aims: DynamicFaultsPlan };
 
 /** Undefined if the scenario is known to be skipped. */
-function narrowedTo(name: string, plan: PlanWithAims, system: ResolvedSystem): PlanWithAims | undefined {
+function narrowedTo(name: string, plan: PlanWithDynamicFaults, system: ResolvedSystem): PlanWithDynamicFaults | undefined {
   const alone = withMajorityPhase(withOnlyScenario(plan, { name, isRequired: false }, system), system);
   const { aims } = alone;
   const workload = workloadNamed(plan.workload.name, system);

@@ -84,7 +84,7 @@ export function swarmPlan(
     phases,
     faults,
     ...(isDrawn ? { faultsDrawn: true as const, swarmKinds: possibleKinds(request) } : {}),
-    ...defined({ aims: aimsForModule(system, request) }),
+    ...defined({ aims: dynamicFaultsForModule(system, request) }),
     limits: {
       ...plan.limits,
       // If a system does not define `whoServes`, no operations are required while some nodes are down.
@@ -109,7 +109,7 @@ function possibleKinds({ seed, nodes, possible }: SwarmRequest): string[] {
 }
 
 /** Every seed runs the scenarios of a module, if their kinds of fault are possible. It pursues no other goals. */
-function aimsForModule({ catalog: { scenarios = [] } }: ResolvedSystem, request: SwarmRequest): Plan['aims'] {
+function dynamicFaultsForModule({ catalog: { scenarios = [] } }: ResolvedSystem, request: SwarmRequest): Plan['aims'] {
   const { seed, nodes, possible, timing } = request;
   if (scenarios.length === 0 || possible.length === 0) return undefined;
   const usedKinds = scenarios.flatMap(({ uses }) => uses);

@@ -11,7 +11,7 @@ import {
   type ResolvedSystem,
   type RunVerdict,
   timingOf,
-  withoutAims,
+  withFixedFaults,
 } from '../../core/index.ts';
 import { quote } from '../../report/index.ts';
 import { builtInSystems, type Expansion, requireEnvironment, resolvePlan, withOnlyTurns } from '../../run/index.ts';
@@ -73,7 +73,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   if (failure === undefined || run === undefined) throw noViolation(stored, first.verdict);
   const led = { plan: stored, history: run.history, elections: electionsOf(run, stored, system) };
   // A run with its scenarios would put back each fault that the search removes.
-  const whole = withoutMinOk(withReadBacks(withoutSkippedMajorityPhase(withoutAims(stored), run.history), run.history), run.history);
+  const whole = withoutMinOk(withReadBacks(withoutSkippedMajorityPhase(withFixedFaults(stored), run.history), run.history), run.history);
   // A run that was stopped at its violation may have a time limit of hours.
   const { reason, durationMs } = first.verdict;
   const fixed = reason === undefined ? whole : withLoadCutAt(whole, STOPPED_LOAD_FACTOR * durationMs, run.history);

@@ -10,7 +10,7 @@ import {
   type Plan,
   type RunVerdict,
   type Systems,
-  withoutAims,
+  withFixedFaults,
   worldNamed,
 } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
@@ -224,12 +224,12 @@ async function chooseStart(
 }
 
 /** Repeats the run without its scenarios, which would put back each fault that the search removes. Undefined if it does not fail then. */
-async function runWithFixedSteps(aimed: SimulatedRun, failure: FailureClass, systems: Systems): Promise<FailedSimulation | undefined> {
-  const { plan, history } = aimed;
-  if (plan.aims === undefined && plan.limits.minOk === undefined && plan.isShrunk !== true) return asFailed(aimed, failure);
+async function runWithFixedSteps(dynamic: SimulatedRun, failure: FailureClass, systems: Systems): Promise<FailedSimulation | undefined> {
+  const { plan, history } = dynamic;
+  if (plan.aims === undefined && plan.limits.minOk === undefined && plan.isShrunk !== true) return asFailed(dynamic, failure);
   // The stored times come first, because they are easier to read.
   for (const timed of plan.aims === undefined ? [plan] : [plan, withExactTimes(plan, history)]) {
-    const fixed = withReadBacks(withoutSkippedMajorityPhase(withoutAims(timed), history), history);
+    const fixed = withReadBacks(withoutSkippedMajorityPhase(withFixedFaults(timed), history), history);
     const expansion = resolvePlan(withoutScriptOvertime(withoutMinOk(fixed, history), history), systems);
     const failed = asFailed(await simulate(expansion), failure);
     if (failed !== undefined) return failed;

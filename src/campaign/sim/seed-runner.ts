@@ -129,8 +129,8 @@ export interface SeedFinding {
 }
 
 /**
- * The result of a run that has a verdict. Figures are kept only if a gate needs them (`measured`), goals only if the run has aimed
- * at them or lacks an invariant, and a headline only if it did not pass: a campaign may have a million runs.
+ * The result of a run that has a verdict. Figures are kept only if a gate needs them (`measured`), goals only if the run has dynamic
+ * faults or lacks an invariant, and a headline only if it did not pass: a campaign may have a million runs.
  */
 function seedResult(
   verdict: RunVerdict,

@@ -3,7 +3,7 @@ import { type AgendaRequest, chooseAgenda, fullRunMs } from '../../agenda/index.
 import { declaredTimingOf, defined, type Ms, type Plan, type ResolvedSystem, unroll, type Workload } from '../../core/index.ts';
 import { type FaultSupport, maintenance, randomSchedule, requireDrawable } from '../../nemesis/index.ts';
 import type { SuiteEntry, SuiteNemesis } from '../../suite/index.ts';
-import { agendaSubjectOf, aimsOfAgenda, type PlanBeforeFaults } from './scenarios.ts';
+import { agendaSubjectOf, dynamicFaultsOfAgenda, type PlanBeforeFaults } from './scenarios.ts';
 
 const OVERTIME_MS_PER_SERVICE: Ms = 30_000;
 /** Time for a long partition and a long outage of each of five nodes, and for their recovery. */
@@ -51,7 +51,7 @@ export function planFaults(
     overtimeMs: isQuick ? 0 : overtimeMsOf(request),
     added: [],
   };
-  return { ...drawn, aims: { ...aims, ...aimsOfAgenda(agenda, scenarioFaults, support, timeLimitMs) } };
+  return { ...drawn, aims: { ...aims, ...dynamicFaultsOfAgenda(agenda, scenarioFaults, support, timeLimitMs) } };
 }
 
 function askedScenarios({ only, hasScenarios, hasAllScenarios }: Extract<SuiteNemesis, { kind: 'random' }>): AgendaRequest['scenarios'] {

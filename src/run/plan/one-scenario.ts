@@ -1,15 +1,22 @@
 /** A stored plan with some scenarios in place of its faults. Its system, load and checks stay. */
 import { agendaOf, chooseAgenda, earlierFieldsOf, narrowAgenda } from '../../agenda/index.ts';
-import { type AimsPlan, defined, type Plan, type ResolvedSystem, type ScenarioSelection, type ScenarioTurn } from '../../core/index.ts';
+import {
+  type DynamicFaultsPlan,
+  defined,
+  type Plan,
+  type ResolvedSystem,
+  type ScenarioSelection,
+  type ScenarioTurn,
+} from '../../core/index.ts';
 import { majorityServes } from '../../scenarios/index.ts';
 import { faultSupport } from './expand.ts';
-import { agendaSubjectOf, aimsOfAgenda, neededTimeMs, withLightLoadIfNeeded } from './scenarios.ts';
+import { agendaSubjectOf, dynamicFaultsOfAgenda, neededTimeMs, withLightLoadIfNeeded } from './scenarios.ts';
 import { workloadNamed } from './systems.ts';
 
-type PlanWithAims = Plan & { readonly aims: AimsPlan };
+type PlanWithDynamicFaults = Plan & { readonly aims: DynamicFaultsPlan };
 
 /** The scenario gets the faults that it has without a stored plan, beside those of the plan. Throws bad input for an unknown name. */
-export function withOnlyScenario(plan: PlanWithAims, only: ScenarioSelection, system: ResolvedSystem): PlanWithAims {
+export function withOnlyScenario(plan: PlanWithDynamicFaults, only: ScenarioSelection, system: ResolvedSystem): PlanWithDynamicFaults {
   const { turns: _turns, intervalMs: _intervalMs, ...stored } = plan.aims;
   const subject = subjectOf(plan, system);
   const timeLimitMs = plan.phases.safetyMs;
@@ -23,7 +30,7 @@ export function withOnlyScenario(plan: PlanWithAims, only: ScenarioSelection, sy
   };
   const { agenda, scenarioFaults } = chooseAgenda(request, subject);
   const allFaults = [...new Set([...(stored.scenarioFaults ?? []), ...scenarioFaults])];
-  const chosen = aimsOfAgenda(agenda, allFaults, subject.support, timeLimitMs);
+  const chosen = dynamicFaultsOfAgenda(agenda, allFaults, subject.support, timeLimitMs);
   return withLightLoadIfNeeded(alone(plan, { ...stored, ...chosen, ...defined({ outagesMs: stored.outagesMs }), only }, system), system);
 }
 
@@ -44,9 +51,9 @@ export function withOnlyTurns(original: Plan, turns: readonly ScenarioTurn[], sy
 
 function alone(
   plan: Plan,
-  { drawnFrom: _drawnFrom, endsAtEvidence: _endsAtEvidence, ...aims }: AimsPlan,
+  { drawnFrom: _drawnFrom, endsAtEvidence: _endsAtEvidence, ...aims }: DynamicFaultsPlan,
   system: ResolvedSystem,
-): PlanWithAims {
+): PlanWithDynamicFaults {
   const timeLimitMs = neededTimeMs({ ...plan, aims }, system);
   return {
     ...plan,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type AimsPlan, type FaultStep, type Plan, possibleFaults } from '../../core/index.ts';
+import { type DynamicFaultsPlan, type FaultStep, type Plan, possibleFaults } from '../../core/index.ts';
 import { systemOf } from './expand.ts';
 import { namesPowerCuts, needsPrivateMounts, withoutPowerCuts } from './power-cuts.ts';
 import { builtInSystems } from './systems.ts';
@@ -7,7 +7,7 @@ import { raftSmokePlan } from './test-plan.ts';
 
 const cut: FaultStep = { id: 'f1', kind: 'power-cut', target: 'one', when: { atMs: 100 }, forMs: 50 };
 
-function planWith(aims: Partial<AimsPlan>, faults: FaultStep[] = []): Plan {
+function planWith(aims: Partial<DynamicFaultsPlan>, faults: FaultStep[] = []): Plan {
   return { ...raftSmokePlan, edition: 2, faults, aims: { randomFaults: ['kill'], durationMs: 100, overtimeMs: 0, added: [], ...aims } };
 }
 

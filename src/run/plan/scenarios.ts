@@ -2,7 +2,7 @@
 import { type AgendaSubject, earlierFieldsOf, FAILOVER_NODES_MIN, hasGroup, registrationOf, scenarioNamed } from '../../agenda/index.ts';
 import {
   type Agenda,
-  type AimsPlan,
+  type DynamicFaultsPlan,
   declaresWhoServes,
   hasDefault,
   type JsonObject,
@@ -74,7 +74,12 @@ export function agendaSubjectOf<Planned extends PlanBeforeFaults>(
 }
 
 /** The fields of a plan that follow from its agenda, and from the further faults of its scenarios. */
-export function aimsOfAgenda(agenda: Agenda, scenarioFaults: readonly string[], support: FaultSupport, timeLimitMs: Ms): Partial<AimsPlan> {
+export function dynamicFaultsOfAgenda(
+  agenda: Agenda,
+  scenarioFaults: readonly string[],
+  support: FaultSupport,
+  timeLimitMs: Ms,
+): Partial<DynamicFaultsPlan> {
   const faultsWithPurpose = scenarioFaults.filter((name) => support.faults[name]?.purpose !== undefined);
   const wantsWatches = agenda.items.some(({ scenario, state }) => state === 'selected' && registrationOf(scenario)?.watchesFiles === true);
   return {
