@@ -20,7 +20,7 @@ import { lackingFaultRemarks, leftOutGoals, leftOutResults } from './left-out.ts
 import { longerOutageGoals } from './profiles/depths.ts';
 import type { RunView } from './run-view.ts';
 import type { ScenarioRunner } from './runner.ts';
-import { describeMiss, type Obstacle, rankStanding, type ScenarioCase, type Standing } from './scenario-case.ts';
+import { describeMiss, type Obstacle, type PlaceStatus, rankStatus, type ScenarioCase } from './scenario-case.ts';
 
 export interface ScenarioVerdict {
   readonly goals: readonly Goal[];
@@ -28,16 +28,16 @@ export interface ScenarioVerdict {
   readonly remarks: readonly string[];
 }
 
-type CaseStanding = Standing & { readonly of: ScenarioCase };
+type CaseStatus = PlaceStatus & { readonly of: ScenarioCase };
 
 /** To be called at the end of the run. */
 export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const { run } = runner;
   const { aims } = run.plan;
-  const standings = runner.cases.flatMap((each) => finalStandings(each, run).map((standing) => ({ ...standing, of: each })));
+  const statuses = runner.cases.flatMap((each) => finalStatuses(each, run).map((status) => ({ ...status, of: each })));
   const remarks = [...runner.remarks, ...scheduleRemarks(runner), ...lackingFaultRemarks(runner)];
   if (aims?.only !== undefined) {
-    const bestFirst = standings.toSorted((a, b) => rankStanding(b) - rankStanding(a));
+    const bestFirst = statuses.toSorted((a, b) => rankStatus(b) - rankStatus(a));
     const own = bestFirst.filter(({ result }) => result.scenario === aims.only?.name);
     const { drawnFrom } = aims;
     return {
@@ -50,9 +50,9 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
     };
   }
 
-  const goals = byKind(standings, runner).flatMap((standing) => standing.goal ?? []);
+  const goals = byKind(statuses, runner).flatMap((status) => status.goal ?? []);
   // A run that chooses no faults has run no scenario, though its schedule may have met their goals.
-  const listed = aims === undefined ? [] : standings.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
+  const listed = aims === undefined ? [] : statuses.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
   const wasInterrupted = runner.cases.some(({ attempts }) => attempts.some(({ result }) => result === undefined));
   return {
     goals: [...goals, ...situationGoals(listed, 'among others'), ...longerOutageGoals(runner), ...leftOutGoals(runner)],
@@ -62,13 +62,13 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
 }
 
 /** They are never required: the steps have run, and a correct system may leave no room for the situation. */
-function situationGoals(standings: readonly CaseStanding[], played: 'alone' | 'among others'): Goal[] {
-  const names = new Set(standings.map(({ result }) => result.scenario));
+function situationGoals(statuses: readonly CaseStatus[], played: 'alone' | 'among others'): Goal[] {
+  const names = new Set(statuses.map(({ result }) => result.scenario));
   return [...names].flatMap((name) => {
-    const situations = standings.flatMap(({ result }) => (result.scenario === name ? (result.situation ?? []) : []));
+    const situations = statuses.flatMap(({ result }) => (result.scenario === name ? (result.situation ?? []) : []));
     const situation = situations.find(({ isSeen }) => isSeen) ?? situations[0];
     if (situation === undefined) return [];
-    const { registration } = standings.find(({ result }) => result.scenario === name)?.of ?? {};
+    const { registration } = statuses.find(({ result }) => result.scenario === name)?.of ?? {};
     const remedy = registration?.adviceOnSituation?.(situation.lack ?? '');
     const text = {
       id: `${name}/situation`,
@@ -86,31 +86,31 @@ function situationGoals(standings: readonly CaseStanding[], played: 'alone' | 'a
 }
 
 /** The goals that scenarios declare, in the order in which a run pursues them. */
-export function declaredStandings(runner: ScenarioRunner): CaseStanding[] {
+export function declaredStatuses(runner: ScenarioRunner): CaseStatus[] {
   const cases = runner.cases.filter(({ scenario }) => scenario.goal !== undefined);
   return byKind(
-    cases.flatMap((each) => each.standings().map((standing) => ({ ...standing, of: each }))),
+    cases.flatMap((each) => each.statuses().map((status) => ({ ...status, of: each }))),
     runner,
   );
 }
 
 /** The goal of the recovery has no kind and follows the others, because their faults may hide it again. */
-function byKind(standings: readonly CaseStanding[], { run }: ScenarioRunner): CaseStanding[] {
+function byKind(statuses: readonly CaseStatus[], { run }: ScenarioRunner): CaseStatus[] {
   const kinds = [...kindsWithGoals(run), undefined];
-  const position = ({ kind, of }: CaseStanding): number => (of.scenario.goal === undefined ? kinds.length : kinds.indexOf(kind));
-  return standings.toSorted((a, b) => position(a) - position(b));
+  const position = ({ kind, of }: CaseStatus): number => (of.scenario.goal === undefined ? kinds.length : kinds.indexOf(kind));
+  return statuses.toSorted((a, b) => position(a) - position(b));
 }
 
 /** A scenario of ours that has no place is left out, unless the user has selected it. */
-function finalStandings(own: ScenarioCase, run: RunView): Standing[] {
+function finalStatuses(own: ScenarioCase, run: RunView): PlaceStatus[] {
   const { registration, view } = own;
   try {
-    const standings = own.standings();
-    if (standings.length > 0 || (registration !== undefined && !view.isAlone)) return standings;
-    return [own.standingWithoutPlace(causesFailovers(registration) && run.clusters.length === 0 ? whyNoFailover(view) : undefined)];
+    const statuses = own.statuses();
+    if (statuses.length > 0 || (registration !== undefined && !view.isAlone)) return statuses;
+    return [own.statusWithoutPlace(causesFailovers(registration) && run.clusters.length === 0 ? whyNoFailover(view) : undefined)];
   } catch (error) {
     if (registration !== undefined) throw error;
-    return [own.standingWithoutPlace({ lack: messageOf(error), advice: 'Correct the scenario' })];
+    return [own.statusWithoutPlace({ lack: messageOf(error), advice: 'Correct the scenario' })];
   }
 }
 
@@ -122,9 +122,9 @@ function whyNoFailover({ plan, agenda }: ScenarioRunner['view']): Obstacle {
   return { lack: 'no service has three or more nodes', advice: 'If a service is replicated, give it `replicas: 3` or more' };
 }
 
-/** The only required goal of a single scenario is that it was triggered at some place. The best standing comes first. */
-function goalsOfOne({ name, isRequired }: ScenarioSelection, standings: readonly CaseStanding[]): Goal[] {
-  const [best] = standings;
+/** The only required goal of a single scenario is that it was triggered at some place. The best status comes first. */
+function goalsOfOne({ name, isRequired }: ScenarioSelection, statuses: readonly CaseStatus[]): Goal[] {
+  const [best] = statuses;
   if (best === undefined) throw new TypeError(`Expected a result of the scenario ${name}.`);
   const { result } = best;
   const text = {
@@ -136,14 +136,14 @@ function goalsOfOne({ name, isRequired }: ScenarioSelection, standings: readonly
     required: isRequired,
     hasRemedy: true as const,
   };
-  const ofPlaces = standings.length === 1 || result.state !== 'tested' ? [] : standings.flatMap((standing) => standing.goal ?? []);
+  const ofPlaces = statuses.length === 1 || result.state !== 'tested' ? [] : statuses.flatMap((status) => status.goal ?? []);
   return [goal(text, result.state === 'tested' && result.detail), ...ofPlaces.map((each) => ({ ...each, required: false }))];
 }
 
 /** Each seed of a search triggers at most one of the scenarios, so the seeds meet these goals for each other. */
-function goalsOfDrawn(names: readonly string[], standings: readonly CaseStanding[]): Goal[] {
+function goalsOfDrawn(names: readonly string[], statuses: readonly CaseStatus[]): Goal[] {
   const ofNames = names.map((name) => {
-    const result = standings.find((standing) => standing.result.scenario === name)?.result;
+    const result = statuses.find((status) => status.result.scenario === name)?.result;
     const text = {
       id: `${name}/cluster`,
       what: `the scenario ${name} is triggered`,
@@ -157,17 +157,17 @@ function goalsOfDrawn(names: readonly string[], standings: readonly CaseStanding
     return goal({ ...text, lack: describeMiss(result) }, result.state === 'tested' && result.detail);
   });
   // A whole run of the same search has a goal for each place instead, such as each fault of the system.
-  const met = standings.flatMap((standing) => standing.goal ?? []).filter(isMet);
+  const met = statuses.flatMap((status) => status.goal ?? []).filter(isMet);
   const ofPlaces = met.filter((each) => !ofNames.some(({ id }) => id === each.id));
   return [...ofNames, ...ofPlaces.map((each) => ({ ...each, required: false }))];
 }
 
 /** Says why a module's scenario is listed as not tested, which that line has no room for. */
-function moduleRemarks(standings: readonly CaseStanding[]): string[] {
-  const missed = standings.filter(
+function moduleRemarks(statuses: readonly CaseStatus[]): string[] {
+  const missed = statuses.filter(
     ({ of, result }) => of.registration === undefined && result.state !== 'tested' && result.state !== 'no-time',
   );
-  const firsts = missed.filter((standing) => missed.find(({ of }) => of === standing.of) === standing);
+  const firsts = missed.filter((status) => missed.find(({ of }) => of === status.of) === status);
   return firsts.map(({ result }) => `${describeMiss(result)}. ${result.advice}`);
 }
 

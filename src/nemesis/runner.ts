@@ -139,7 +139,7 @@ export class ScenarioRunner {
     attempt.toMs = this.#nowMs();
     this.playing = undefined;
     // A mistake in a module's `goal` must break the run while there still is one.
-    if (own.registration === undefined) own.standings();
+    if (own.registration === undefined) own.statuses();
     return serves;
   }
 

@@ -50,8 +50,8 @@ export interface Attempt {
   result?: CallResult;
 }
 
-/** How a scenario stands at one place. */
-export interface Standing {
+/** The result and the goal of a scenario at one place, after the attempts so far. */
+export interface PlaceStatus {
   /** Undefined if the scenario has none. */
   readonly place: ScenarioPlace | undefined;
   /** Undefined if the verdict needs no goal for the place. */
@@ -146,24 +146,23 @@ export class ScenarioCase {
   }
 
   /** One for each name of a place. A module's `places` may depend on the moment, so only its turn counts. */
-  standings(): Standing[] {
+  statuses(): PlaceStatus[] {
     const places = this.registration === undefined ? (this.#places ?? []) : this.#findPlaces();
-    const byName = new Map<string, Standing>();
+    const byName = new Map<string, PlaceStatus>();
     for (const place of places) {
       const name = nameOfPlace(place);
       const rival = byName.get(name);
-      const standing = this.#standingAt(name, place);
-      if (rival === undefined || rankStanding(standing) > rankStanding(rival))
-        byName.set(name, { ...standing, kind: rival?.kind ?? standing.kind });
+      const status = this.#statusAt(name, place);
+      if (rival === undefined || rankStatus(status) > rankStatus(rival)) byName.set(name, { ...status, kind: rival?.kind ?? status.kind });
     }
     for (const name of this.attempts.flatMap((attempt) => attempt.places)) {
-      if (!byName.has(name)) byName.set(name, this.#standingAt(name, undefined));
+      if (!byName.has(name)) byName.set(name, this.#statusAt(name, undefined));
     }
     return [...byName.values()];
   }
 
   /** For a scenario that has no place, or never had its turn. */
-  standingWithoutPlace(obstacle: Obstacle | undefined = this.#missingFaults() ?? this.#lackOfPlaces()): Standing {
+  statusWithoutPlace(obstacle: Obstacle | undefined = this.#missingFaults() ?? this.#lackOfPlaces()): PlaceStatus {
     const { name } = this.scenario;
     const result = this.#resultOf([], obstacle);
     const text = { id: name, scenario: name, what: `the scenario ${name} is triggered`, test: testOfScenarios([name]), required: false };
@@ -248,7 +247,7 @@ export class ScenarioCase {
     return ended.length === 0 || ended.length < this.attempts.length ? undefined : this.#resultOf(ended, undefined);
   }
 
-  #standingAt(name: string, place: ScenarioPlace | undefined): Standing {
+  #statusAt(name: string, place: ScenarioPlace | undefined): PlaceStatus {
     const attempts = this.attempts.filter(({ places }) => places.includes(name));
     const obstacle = place === undefined ? undefined : this.obstacleAt(place);
     const declared = place === undefined ? undefined : this.#declaredGoal(place);
@@ -428,6 +427,6 @@ export function describeMiss({ scenario, place, state, detail }: ScenarioResult)
 const ranks: Readonly<Record<ScenarioState, number>> = { 'not-selected': 0, unavailable: 0, 'no-time': 1, 'not-triggered': 2, tested: 4 };
 
 /** Of several ways to one goal, that with evidence counts, or else one that the run may try. */
-export function rankStanding({ result, attemptsMax }: Standing): number {
+export function rankStatus({ result, attemptsMax }: PlaceStatus): number {
   return Math.max(ranks[result.state], attemptsMax > 0 ? 3 : 0);
 }

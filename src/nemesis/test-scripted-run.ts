@@ -26,7 +26,7 @@ import { raftSmokePlan } from '../run/plan/test-plan.ts';
 import { resolved } from '../system/test-resolve.ts';
 import { DecisionLog } from './decision-log.ts';
 import { ReplicaReports } from './replica-reports.ts';
-import { declaredStandings, judgeScenarios, type ScenarioVerdict } from './results.ts';
+import { declaredStatuses, judgeScenarios, type ScenarioVerdict } from './results.ts';
 import type { RunView, ServiceLink } from './run-view.ts';
 import { ScenarioRunner } from './runner.ts';
 
@@ -159,7 +159,7 @@ export class ScriptedRun {
 
   /** Plays the scenario of a goal at its place. */
   attempt(id: string): string[] {
-    const found = declaredStandings(this.runner).find(({ goal }) => goal?.id === id);
+    const found = declaredStatuses(this.runner).find(({ goal }) => goal?.id === id);
     if (found?.place === undefined) throw new Error(`expected the goal ${id}`);
     return this.play(this.runner.play(found.of.scenario, found.place));
   }

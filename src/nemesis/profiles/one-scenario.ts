@@ -63,7 +63,7 @@ function wantsRepeat({ view, endMs }: ScenarioRunner, own: ScenarioCase, roundCo
   const mayEndEarly = view.plan.aims?.endsAtEvidence === true && view.nowMs() >= endMs - (1 - TIME_SHARE_MIN) * view.plan.phases.safetyMs;
   if (mayEndEarly && hasEvidence(own)) return false;
   if (view.nowMs() < endMs) return true;
-  if (own.standings().some(({ result }) => result.state === 'tested')) return false;
+  if (own.statuses().some(({ result }) => result.state === 'tested')) return false;
   const dependsOnElections = own.attempts.some(({ result }) => result?.replicas !== undefined);
   return (dependsOnElections || roundCount < MISSED_ROUNDS_MAX) && view.nowMs() < endMs + (view.plan.aims?.overtimeMs ?? 0);
 }
@@ -71,7 +71,7 @@ function wantsRepeat({ view, endMs }: ScenarioRunner, own: ScenarioCase, roundCo
 /** Whether the scenario was triggered wherever it can run, and has seen its situation there. */
 function hasEvidence(own: ScenarioCase): boolean {
   const { scenario, view } = own;
-  if (!own.standings().every(({ result }) => result.state === 'tested' || result.state === 'unavailable')) return false;
+  if (!own.statuses().every(({ result }) => result.state === 'tested' || result.state === 'unavailable')) return false;
   if (scenario.situation === undefined) return true;
   // Attempts take turns in having snapshots, and in the order of the steps around a snapshot or a change of members.
   const takesTurns = view.reportsSnapshots() || view.systemFaults.some(({ purpose }) => purpose !== undefined);

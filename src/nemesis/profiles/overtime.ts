@@ -2,9 +2,9 @@
 import { awaitWork, checkRecovery, type Ms, restartsNodes, type Script, sleep, waitFor } from '../../core/index.ts';
 import { eachNode, majorityServes } from '../../scenarios/index.ts';
 import { onlyWhile, withSchedule } from '../combinators.ts';
-import { declaredStandings } from '../results.ts';
+import { declaredStatuses } from '../results.ts';
 import type { ScenarioRunner } from '../runner.ts';
-import { nameOfPlace, type ScenarioCase, type Standing } from '../scenario-case.ts';
+import { nameOfPlace, type PlaceStatus, type ScenarioCase } from '../scenario-case.ts';
 import { databaseRound } from './databases.ts';
 import { loadDuringFaults } from './load-during-faults.ts';
 
@@ -71,9 +71,9 @@ export class Overtime {
   *#pursueOpenGoals(): Script {
     const runner = this.#runner;
     const counts = new Map<string | undefined, number>();
-    const countAt = ({ goal }: Standing): number => counts.get(goal?.id) ?? 0;
-    const isOpen = (each: Standing): boolean => each.result.state !== 'tested' && countAt(each) < each.attemptsMax;
-    const nextOpen = () => (this.#lasts() ? declaredStandings(runner).find(isOpen) : undefined);
+    const countAt = ({ goal }: PlaceStatus): number => counts.get(goal?.id) ?? 0;
+    const isOpen = (each: PlaceStatus): boolean => each.result.state !== 'tested' && countAt(each) < each.attemptsMax;
+    const nextOpen = () => (this.#lasts() ? declaredStatuses(runner).find(isOpen) : undefined);
     do {
       for (let open = nextOpen(); open?.place !== undefined; open = nextOpen()) {
         counts.set(open.goal?.id, countAt(open) + 1);

@@ -26,7 +26,7 @@ export interface LiveState {
   readonly rates: readonly { readonly ok: number; readonly fail: number; readonly info: number }[];
   /** Number of lines that could not be read. */
   readonly unreadableCount: number;
-  /** Set when the run is over. */
+  /** Set when the run is over. `standing` is the run's outcome, or `unfinished` if it has no verdict. */
   readonly ended?: { readonly standing: string; readonly headline: string };
 }
 

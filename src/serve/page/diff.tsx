@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Json } from '../../core/index.ts';
-import { Panel, State, standingName } from '../../report/html/page/index.ts';
+import { Panel, State, stateName } from '../../report/html/page/index.ts';
 import { brief, formatCount, formatDuration, formatMs, groupBy, plural, readableJson, titleOfChecker } from '../../report/index.ts';
 import type { Comparison } from '../compare-runs.ts';
 import type { ShownFinding, ShownVerdict } from '../runs/read-run.ts';
@@ -57,7 +57,7 @@ const sameOutcomes: Readonly<Record<RunStatus, string>> = {
 
 function comparisonHeadline({ before, after }: Comparison): string {
   if (listedRunStatus(before) === listedRunStatus(after)) return sameOutcomes[listedRunStatus(after)];
-  return `The outcome changed from “${standingName(listedRunStatus(before))}” to “${standingName(listedRunStatus(after))}”`;
+  return `The outcome changed from “${stateName(listedRunStatus(before))}” to “${stateName(listedRunStatus(after))}”`;
 }
 
 function describeDifferences({ plan, findings }: Comparison): string {

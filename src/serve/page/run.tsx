@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { worldNamed } from '../../core/index.ts';
-import { Banner, Chips, Command, Panel, standingName } from '../../report/html/page/index.ts';
+import { Banner, Chips, Command, Panel, stateName } from '../../report/html/page/index.ts';
 import { describeOps, describeTarget, formatCount, formatDuration, formatMs, plural, titleOfChecker } from '../../report/index.ts';
 import type { LiveView } from '../live/live-state.ts';
 import type { Latency, ShownFinding, ShownVerdict } from '../runs/read-run.ts';
@@ -21,7 +21,7 @@ const RELOAD_SECONDS = 2;
 export function runPage(run: ListedRun, verdict: ShownVerdict | undefined, files: RunFiles, previous: ListedRun | undefined): VNode {
   const address = runAddress(run);
   const status = listedRunStatus(run);
-  const word = status === 'expected' ? 'violation, expected by the suite' : standingName(status);
+  const word = status === 'expected' ? 'violation, expected by the suite' : stateName(status);
   const [headline, lede] = run.running
     ? ['This run is in progress', 'Its live view shows the current state.']
     : ['This run has no verdict', 'It ended early. “faultline check” checks what was recorded.'];

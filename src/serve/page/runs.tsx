@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { worldNamed } from '../../core/index.ts';
-import { State, standingName } from '../../report/html/page/index.ts';
+import { State, stateName } from '../../report/html/page/index.ts';
 import { formatCount, formatDuration, formatMs, groupBy, plural } from '../../report/index.ts';
 import type { ListedRun, Listing, RunQuery, SortKey } from '../runs/run-index.ts';
 import { fieldNames, listedRunStatus, runStatuses, runTableUrl, search, sortRuns } from '../runs/run-index.ts';
@@ -79,7 +79,7 @@ function filters(found: readonly ListedRun[], query: RunQuery): VNode {
   return (
     <ul class="chips" aria-label="Outcomes">
       {filter(undefined, 'all', found.length)}
-      {present.map((status) => filter(status, standingName(status), groups.get(status)?.length))}
+      {present.map((status) => filter(status, stateName(status), groups.get(status)?.length))}
     </ul>
   );
 }

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { Panel, standingName } from '../../report/html/page/index.ts';
+import { Panel, stateName } from '../../report/html/page/index.ts';
 import { formatCount, formatDuration, formatMs, groupBy, plural } from '../../report/index.ts';
 import { type ListedRun, listedRunStatus, type RunQuery, runTableUrl } from '../runs/run-index.ts';
 import { formatStart, runAddress } from './layout.tsx';
@@ -145,7 +145,7 @@ const largeChart = { width: 310, height: 130, left: 58, margin: 10, bottom: 22 }
 function mark(run: ListedRun, shape: VNode, detail = ''): VNode {
   return (
     <a href={runAddress(run)} tabindex={-1} class={`standing ${listedRunStatus(run)}`}>
-      <title>{`${run.plan}, seed ${run.seed}, ${formatStart(run)}, ${standingName(listedRunStatus(run))}${detail}`}</title>
+      <title>{`${run.plan}, seed ${run.seed}, ${formatStart(run)}, ${stateName(listedRunStatus(run))}${detail}`}</title>
       {shape}
     </a>
   );

@@ -5,7 +5,7 @@ import { formatCount, plural, type RunState, readable, runStates } from '../../.
 import { Copy } from '../parts/tree.tsx';
 import { columns } from './columns.tsx';
 import { defaultSelection, type RunSelection, searchTexts, selectRows } from './selection.ts';
-import { standingName } from './state-sign.tsx';
+import { stateName } from './state-sign.tsx';
 
 /** Number of rows shown at first and added by each press of the button: a browser needs long to lay out ten thousand rows. */
 const ROWS_SHOWN = 200;
@@ -113,7 +113,7 @@ function Filters({ page: { counts }, state, select }: FiltersProps): VNode {
           aria-pressed={state === each}
           onClick={() => select(state === each ? undefined : each)}
         >
-          {standingName(each)} {formatCount(counts[each])}
+          {stateName(each)} {formatCount(counts[each])}
         </button>
       ))}
     </fieldset>

@@ -4,7 +4,7 @@ import { formatCount, formatDuration, readable, runStates } from '../../../words
 import { Panel } from '../parts/frame.tsx';
 import { Prose } from '../parts/prose.tsx';
 import { TestRow } from '../parts/test-row.tsx';
-import { RunLink, signOf, standingName } from './state-sign.tsx';
+import { RunLink, signOf, stateName } from './state-sign.tsx';
 
 /** A line for each scenario that has runs of its own, the worst first. */
 export function Scenarios({ rows }: { readonly rows: readonly ScenarioRow[] }): VNode {
@@ -16,10 +16,10 @@ export function Scenarios({ rows }: { readonly rows: readonly ScenarioRow[] }): 
           key={name}
           tone={`standing ${worst.state}`}
           sign={signOf(worst.state)}
-          outcome={standingName(worst.state)}
+          outcome={stateName(worst.state)}
           name={<RunLink row={worst} text={readable(name)} />}
           time={worst.state === 'skipped' || worst.durationMs === undefined ? '' : formatDuration(worst.durationMs)}
-          figure={`${standingName(worst.state)}${runCount === 1 ? '' : ` in ${formatCount(sameCount)} of ${formatCount(runCount)} runs`}`}
+          figure={`${stateName(worst.state)}${runCount === 1 ? '' : ` in ${formatCount(sameCount)} of ${formatCount(runCount)} runs`}`}
           remark={readable(worst.headline)}
         >
           <p class="reason">

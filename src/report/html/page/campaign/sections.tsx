@@ -8,7 +8,7 @@ import { OverviewList } from '../parts/overview.tsx';
 import { Prose } from '../parts/prose.tsx';
 import { Commands } from '../parts/tree.tsx';
 import type { RunSelection } from './selection.ts';
-import { RunLink, State, signOf, standingName } from './state-sign.tsx';
+import { RunLink, State, signOf, stateName } from './state-sign.tsx';
 
 /** Filters the table of runs and moves there. */
 export type SelectRuns = (what: Partial<RunSelection>) => void;
@@ -40,7 +40,7 @@ export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; rea
                 <span class={`sign ${state}`} aria-hidden="true">
                   {signOf(state)}
                 </span>
-                {formatCount(counts[state])} {standingName(state)}
+                {formatCount(counts[state])} {stateName(state)}
               </button>
             </li>
           ))}
@@ -347,7 +347,7 @@ function Cell({ row, selectRuns }: { readonly row: EntryRow; readonly selectRuns
       type="button"
       class={`cell ${tone}`}
       onClick={() => selectRuns({ text: `entry:"${readable(name)}"` })}
-      aria-label={`${readable(name)}: ${standingName(state)} ${text}. Show these runs`}
+      aria-label={`${readable(name)}: ${stateName(state)} ${text}. Show these runs`}
     >
       <span class="sign" aria-hidden="true">
         {signOf(tone)}

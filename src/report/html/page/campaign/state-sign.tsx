@@ -3,9 +3,9 @@ import type { RunRow } from '../../../campaign/page-data.ts';
 import type { RunState } from '../../../words/index.ts';
 
 /** `faultline serve` also lists runs that have no verdict. */
-type Standing = RunState | 'running' | 'unfinished';
+type ShownState = RunState | 'running' | 'unfinished';
 
-const standings: Readonly<Record<Standing, { readonly sign: string; readonly name: string }>> = {
+const labels: Readonly<Record<ShownState, { readonly sign: string; readonly name: string }>> = {
   pass: { sign: '✓', name: 'pass' },
   expected: { sign: '✓', name: 'violation, expected' },
   skipped: { sign: '–', name: 'skipped' },
@@ -16,22 +16,22 @@ const standings: Readonly<Record<Standing, { readonly sign: string; readonly nam
   unfinished: { sign: '–', name: 'no verdict' },
 };
 
-export function signOf(state: Standing): string {
-  return standings[state].sign;
+export function signOf(state: ShownState): string {
+  return labels[state].sign;
 }
 
-export function standingName(state: Standing): string {
-  return standings[state].name;
+export function stateName(state: ShownState): string {
+  return labels[state].name;
 }
 
 /** The state of a run, shown by a sign, a colour and a name, so that no reader depends on one of them. */
-export function State({ state }: { readonly state: Standing }): VNode {
+export function State({ state }: { readonly state: ShownState }): VNode {
   return (
     <span class={`standing ${state}`}>
       <span class="sign" aria-hidden="true">
         {signOf(state)}
       </span>
-      {standingName(state)}
+      {stateName(state)}
     </span>
   );
 }
