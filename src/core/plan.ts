@@ -111,7 +111,10 @@ export interface DynamicFaultsPlan extends EarlierAgendaFields {
   readonly turns?: readonly ScenarioTurn[];
   /** A search has drawn the scenario of `only` from these, and leaves the others to other seeds. */
   readonly drawnFrom?: readonly string[];
-  /** For how long faults may be added after the time limit. 0 if the user's time limit is short: goals are then not required. */
+  /**
+   * For how long the load may be extended beyond the time limit, to add faults for open goals. 0 if the user's time limit is short: goals
+   * are then not required.
+   */
   readonly overtimeMs: Ms;
   /**
    * The ids of the plan's faults that a run has added. Their times only record when they began: a run of this plan begins them in the same

@@ -69,7 +69,7 @@ export class ScenarioRunner {
   /** The name of the scenario that runs now, or whose checks do. */
   playing: string | undefined;
   /** Whether the scenarios within the time limit are over, and only goals keep the run going. */
-  isInOvertime = false;
+  isExtendedForGoals = false;
   readonly #faultsMax: number;
   readonly #replicas = new Map<string, Replicas>();
   #frozenLinks: readonly ServiceLink[] | undefined;

@@ -61,7 +61,7 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   if (isSeedOfScenarios(seed, shares)) {
     const randomFaults = [...new Set([...nemesis.randomFaults, ...drawFurtherFaults(seed, only, support)])];
     const whole = variedPlan({ ...varied, nemesis: { ...nemesis, ...extent, randomFaults } }, seed, kept, systems, world);
-    const plan = shares === 'single-scenarios' ? withDrawnScenario(whole, system, kept) : withoutOvertime(whole);
+    const plan = shares === 'single-scenarios' ? withDrawnScenario(whole, system, kept) : withoutLoadExtension(whole);
     if (plan !== undefined) return resolvePlan(plan, systems);
   }
   // A few drawn faults may well meet nothing, and one such run must not leave a whole search undecided.
@@ -82,7 +82,7 @@ function longScenarioPlan(entry: SuiteEntry, seed: number, own: Kept, systems: S
 }
 
 /** Undefined if the run would have few of the scenarios. Like a seed of a swarm, such a run leaves its open goals to the others. */
-function withoutOvertime(plan: Plan): Plan | undefined {
+function withoutLoadExtension(plan: Plan): Plan | undefined {
   const { aims } = plan;
   if (aims?.agenda === undefined) return undefined;
   const hasMany = aims.agenda.groups.includes('failover') || hasAllScenarios(aims.agenda);

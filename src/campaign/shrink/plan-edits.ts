@@ -86,7 +86,7 @@ export function withoutMinOk(plan: Plan, history: readonly HistoryEvent[]): Plan
 }
 
 /** The same for a plan that was shrunk before, whose script would outlast each shorter load. */
-export function withoutScriptOvertime({ isShrunk, ...plan }: Plan, history: readonly HistoryEvent[]): Plan {
+export function withoutScriptExtension({ isShrunk, ...plan }: Plan, history: readonly HistoryEvent[]): Plan {
   if (isShrunk !== true) return plan;
   const { lastInvokedMs } = timelineOf(history);
   return lastInvokedMs > plan.phases.safetyMs ? withLoadUntil(plan, lastInvokedMs) : plan;

@@ -32,7 +32,7 @@ import {
   reduceRoles,
   withExactTimes,
   withoutMinOk,
-  withoutScriptOvertime,
+  withoutScriptExtension,
   withoutSkippedMajorityPhase,
   withPhases,
   withReadBacks,
@@ -230,7 +230,7 @@ async function runWithFixedSteps(dynamic: SimulatedRun, failure: FailureClass, s
   // The stored times come first, because they are easier to read.
   for (const timed of plan.aims === undefined ? [plan] : [plan, withExactTimes(plan, history)]) {
     const fixed = withReadBacks(withoutSkippedMajorityPhase(withFixedFaults(timed), history), history);
-    const expansion = resolvePlan(withoutScriptOvertime(withoutMinOk(fixed, history), history), systems);
+    const expansion = resolvePlan(withoutScriptExtension(withoutMinOk(fixed, history), history), systems);
     const failed = asFailed(await simulate(expansion), failure);
     if (failed !== undefined) return failed;
   }

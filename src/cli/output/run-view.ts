@@ -100,7 +100,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
       {
         phase,
         scenario,
-        overtime,
+        extensionReason: overtime,
         elapsedMs: leftMs === undefined || totalMs === undefined ? now - startedAt : totalMs - leftMs,
         ...defined({ totalMs }),
         okPerSecond: Math.round(okPerSecond),

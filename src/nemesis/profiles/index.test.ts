@@ -38,7 +38,7 @@ it('gives a required goal three attempts', () => {
   expect(open).toEqual(['each-service/kill/cluster']);
 });
 
-it('adds no fault after a short time limit, after a violation, or after the overtime', () => {
+it('adds no fault after a short time limit, after a violation, or after the extension of the load', () => {
   expect(generate({ faults: ['pause'] }).faults).toHaveLength(3);
   expect(generate({ faults: ['pause'], aims: { overtimeMs: 0 } }).faults).toEqual([]);
   expect(generate({ faults: ['pause'], view: { hasViolation: () => true } }).faults).toEqual([]);

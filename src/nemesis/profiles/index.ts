@@ -1,14 +1,14 @@
 /**
  * A profile is the order of the scenarios in a run. Together they are the one script that chooses the
- * faults, beside the steps of the plan: first those of the time limit, and then the overtime.
+ * faults, beside the steps of the plan: first those of the time limit, and then those that extend the load.
  */
 import { awaitEnd, type FaultStep, type Script, sleep, turnsIn, worldNamed } from '../../core/index.ts';
 import { onlyWhile, whileAgreeing, withSchedule } from '../combinators.ts';
 import { storedFaults } from '../replay.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import { failoverRounds } from './failovers.ts';
+import { LoadExtension } from './load-extension.ts';
 import { oneScenario } from './one-scenario.ts';
-import { Overtime } from './overtime.ts';
 import { pacedFaults } from './paced-faults.ts';
 import { serviceRounds } from './service-rounds.ts';
 
@@ -20,22 +20,22 @@ export function* chooseFaults(runner: ScenarioRunner, stored: readonly FaultStep
   const turns = turnsIn(run.plan);
   if (turns !== undefined) return yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, turns));
 
-  const overtime = new Overtime(runner);
+  const extension = new LoadExtension(runner);
   // Real nodes elect other leaders each time, so the stored targets would miss them.
   const isChosenAnew = view.hasFailovers && !worldNamed(world).deterministic;
-  const left = yield* whileAgreeing(isChosenAnew ? [] : stored, wholeRun(runner, overtime));
+  const left = yield* whileAgreeing(isChosenAnew ? [] : stored, wholeRun(runner, extension));
   if (left.length === 0) return;
-  yield* overtime.postponedBy(withSchedule(storedFaults, { steps: left, view: run }));
-  yield* overtime.run();
+  yield* extension.postponedBy(withSchedule(storedFaults, { steps: left, view: run }));
+  yield* extension.run();
 }
 
-function* wholeRun(runner: ScenarioRunner, overtime: Overtime): Script {
+function* wholeRun(runner: ScenarioRunner, extension: LoadExtension): Script {
   const profile = profileOf(runner);
   if (profile !== undefined) {
     yield* onlyWhile(() => runner.hasRoom(), profile);
     yield* awaitEnd();
   }
-  yield* overtime.run();
+  yield* extension.run();
 }
 
 /** Undefined if the faults within the time limit are steps of the plan. */

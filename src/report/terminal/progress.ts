@@ -24,7 +24,7 @@ export interface ProgressState {
   /** The scenario that runs now. */
   readonly scenario?: string | undefined;
   /** Why the load goes on after its time limit: `to finish the scenarios`. */
-  readonly overtime?: string | undefined;
+  readonly extensionReason?: string | undefined;
   readonly elapsedMs: Ms;
   /** Planned duration of the phase or run that `elapsedMs` measures; absent if unknown. */
   readonly totalMs?: Ms;
@@ -45,7 +45,7 @@ export function progressLine(state: ProgressState, options: TerminalOptions = {}
   return fitLine(
     [
       { text: `${namePhase(state.phase)} ${time}`, paint: colors.bold },
-      ...(state.overtime === undefined ? [] : [{ text: `past the time limit ${state.overtime}` }]),
+      ...(state.extensionReason === undefined ? [] : [{ text: `past the time limit ${state.extensionReason}` }]),
       ...(state.scenario === undefined ? [] : [{ text: state.scenario, paint: colors.cyan }]),
       ...(state.okPerSecond === undefined ? [] : [{ text: `${formatCount(state.okPerSecond)} ok/s` }]),
       { text: `${formatCount(ops.ok)} ok ${formatCount(ops.fail)} fail ${formatCount(ops.info)} unknown` },

@@ -234,7 +234,7 @@ describe('the progress line', () => {
 
   it('names the scenario, and says why the load goes on after its time limit', () => {
     const { totalMs: _, ...late } = state;
-    const line = progressLine({ ...late, scenario: 'total-outage', overtime: 'for open goals' }, { color: false });
+    const line = progressLine({ ...late, scenario: 'total-outage', extensionReason: 'for open goals' }, { color: false });
     expect(line).toMatch(/^load 12\.4 s {2}past the time limit for open goals {2}total-outage {2}198 ok\/s/);
     expect(progressLine({ ...late, phase: 'core' }, { color: false })).toMatch(/^majority phase 12\.4 s {2}198/);
   });

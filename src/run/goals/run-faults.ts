@@ -37,7 +37,7 @@ import { lastingServicesOf, linksInUse } from './places.ts';
 import { adviceOnPowerCuts, createPlannedView, type PlannedViewOptions } from './planned-view.ts';
 import { scenarioChecks } from './scenario-checks.ts';
 import { sentGoal } from './script-goals.ts';
-import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
+import { loadOwedMs, UPGRADE_EXTENSION_MAX_MS } from './upgrades.ts';
 
 /** How much longer the load may go on to reach `limits.minOk`. */
 const LOAD_OVERTIME: Bound = { ms: 60_000 };
@@ -105,7 +105,7 @@ export class RunFaults {
 
   /** What keeps the load from ending, as the end of the sentence "It goes on past the time limit". */
   get waitsFor(): string {
-    return this.#waitsFor ?? (this.#runner.isInOvertime ? 'for what is not tested yet' : 'to finish the scenarios');
+    return this.#waitsFor ?? (this.#runner.isExtendedForGoals ? 'for what is not tested yet' : 'to finish the scenarios');
   }
 
   /** Calls `done` when the load may end, unless `stop` was called. A step may wait for the load's first message. */
@@ -222,7 +222,7 @@ export class RunFaults {
   /** Graceful stops and other faults can make an upgrade outlast the time limit. */
   *#loadUpgradedNodes(): Script {
     const { decisions, nemesis, clock } = this.#options;
-    for (let leftMs = UPGRADE_OVERTIME_MAX_MS; leftMs > 0; ) {
+    for (let leftMs = UPGRADE_EXTENSION_MAX_MS; leftMs > 0; ) {
       const owedMs = Math.min(loadOwedMs(decisions.toPlan(), nemesis.reports, clock.now()), leftMs);
       if (owedMs <= 0) return;
       yield* sleep(owedMs);

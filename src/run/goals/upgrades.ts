@@ -22,7 +22,7 @@ export function upgradesIn(faults: readonly FaultReport[]): Upgrade[] {
 /** The new binary gets load for at least this share of the load phase. */
 const LOAD_SHARE_MIN = 0.2;
 const LOOK_AGAIN_MS: Ms = 250;
-export const UPGRADE_OVERTIME_MAX_MS: Ms = 120_000;
+export const UPGRADE_EXTENSION_MAX_MS: Ms = 120_000;
 
 /** How much longer the load must go on: orderly stops and other faults can make an upgrade outlast the phase. */
 export function loadOwedMs({ phases, faults }: Plan, reports: () => readonly FaultReport[], nowMs: Ms): Ms {

@@ -5,9 +5,9 @@ import { type FaultSupport, maintenance, randomSchedule, requireDrawable } from 
 import type { SuiteEntry, SuiteNemesis } from '../../suite/index.ts';
 import { agendaSubjectOf, dynamicFaultsOfAgenda, type PlanBeforeFaults } from './scenarios.ts';
 
-const OVERTIME_MS_PER_SERVICE: Ms = 30_000;
+const EXTENSION_MS_PER_SERVICE: Ms = 30_000;
 /** Time for a long partition and a long outage of each of five nodes, and for their recovery. */
-const OVERTIME_FAILOVERS = 20;
+const EXTENSION_FAILOVERS = 20;
 
 interface FaultsRequest {
   readonly plan: PlanBeforeFaults & Pick<Plan, 'seed' | 'phases'>;
@@ -48,7 +48,7 @@ export function planFaults(
     ...(agenda.profile === 'paced' && { intervalMs }),
     ...(agenda.groups.includes('database') && hasNoRate && { allowsFullSpeed: true as const }),
     ...defined({ only }),
-    overtimeMs: isQuick ? 0 : overtimeMsOf(request),
+    overtimeMs: isQuick ? 0 : loadExtensionMsOf(request),
     added: [],
   };
   return { ...drawn, aims: { ...aims, ...dynamicFaultsOfAgenda(agenda, scenarioFaults, support, timeLimitMs) } };
@@ -60,8 +60,8 @@ function askedScenarios({ only, hasScenarios, hasAllScenarios }: Extract<SuiteNe
   return hasAllScenarios === true ? 'all' : 'default';
 }
 
-function overtimeMsOf({ system, plan }: FaultsRequest): Ms {
+function loadExtensionMsOf({ system, plan }: FaultsRequest): Ms {
   const { config, services } = plan.system;
   const failoverMs = declaredTimingOf(system, config)?.failoverMs[1] ?? 0;
-  return OVERTIME_MS_PER_SERVICE * (services?.length ?? 1) + OVERTIME_FAILOVERS * failoverMs;
+  return EXTENSION_MS_PER_SERVICE * (services?.length ?? 1) + EXTENSION_FAILOVERS * failoverMs;
 }

@@ -1,4 +1,7 @@
-/** After the time limit: the scenarios that have had no turn, like those of the module, and then those whose goals are still open. */
+/**
+ * Extends the load beyond the time limit: first for the scenarios that have not run yet, like those of the module, and then for those
+ * whose goals are still open.
+ */
 import { awaitWork, checkRecovery, type Ms, restartsNodes, type Script, sleep, waitFor } from '../../core/index.ts';
 import { eachNode, majorityServes } from '../../scenarios/index.ts';
 import { onlyWhile, withSchedule } from '../combinators.ts';
@@ -8,7 +11,7 @@ import { nameOfPlace, type PlaceStatus, type ScenarioCase } from '../scenario-ca
 import { databaseRound } from './databases.ts';
 import { loadDuringFaults } from './load-during-faults.ts';
 
-export class Overtime {
+export class LoadExtension {
   readonly #runner: ScenarioRunner;
   #postponedMs: Ms = 0;
 
@@ -26,7 +29,7 @@ export class Overtime {
     }
     if (!view.pursuesGoals) return;
 
-    runner.isInOvertime = true;
+    runner.isExtendedForGoals = true;
     yield* this.#whileItLasts(withSchedule(loadDuringFaults, { runner, wantedCount: run.plan.limits.minOkDuringFaults }));
     // Restarts come first, because they repair what the other faults break.
     yield* this.postponedBy(this.#eachNode(restartsNodes));
@@ -35,7 +38,7 @@ export class Overtime {
     for (const place of runner.placesOf(majorityServes)) yield* runner.play(majorityServes, place);
   }
 
-  /** The required goals keep their whole overtime, however long this script takes. */
+  /** The required goals keep their whole extension, however long this script takes. */
   *postponedBy(script: Script): Script {
     const { view } = this.#runner;
     const fromMs = view.nowMs();
