@@ -13,7 +13,7 @@ import {
   possibleFaults,
   type ScenarioGroup,
   scenarioGroupNames,
-  turnsIn,
+  scenarioSequenceOf,
 } from '../core/index.ts';
 import { type Registration, repeatedStalls } from '../scenarios/index.ts';
 import { earlierFieldsOf } from './earlier-fields.ts';
@@ -73,7 +73,7 @@ function impliesGroup(aims: DynamicFaultsPlan | undefined, group: ScenarioGroup)
 }
 
 function namedScenarios(plan: Plan): string[] {
-  return [...new Set(turnsIn(plan)?.map(({ name }) => name))];
+  return [...new Set(scenarioSequenceOf(plan)?.map(({ name }) => name))];
 }
 
 function impliedItems(planned: PlannedSubject): AgendaItem[] {

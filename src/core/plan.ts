@@ -9,7 +9,7 @@ import type { KnownFinding } from './known.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
 import type { QueuePromises } from './queue-promises.ts';
-import type { ScenarioSelection, ScenarioTurn } from './scenario-result.ts';
+import type { ScenarioRef, ScenarioSelection } from './scenario-result.ts';
 import type { ServicePlan } from './services.ts';
 import type { FieldsOfKeys, limitKeys, loadKeys, phaseKeys } from './suite-keys.ts';
 import type { ClockRule, Ms } from './time.ts';
@@ -107,8 +107,8 @@ export interface DynamicFaultsPlan extends EarlierAgendaFields {
   readonly only?: ScenarioSelection;
   /** The warm-up and the repeats of `only` end when the record has enough evidence, which may be before the time limit. */
   readonly endsAtEvidence?: true;
-  /** What `shrink` has kept of a run: each repeat has these scenarios in this order. The last one is that of `only`. */
-  readonly turns?: readonly ScenarioTurn[];
+  /** The sequence of scenarios that `shrink` has kept of a run. Each repeat runs them in this order. The last one is that of `only`. */
+  readonly turns?: readonly ScenarioRef[];
   /** A search has drawn the scenario of `only` from these, and leaves the others to other seeds. */
   readonly drawnFrom?: readonly string[];
   /**
@@ -131,7 +131,7 @@ export function pursuesGoals({ aims }: Pick<Plan, 'aims'>): boolean {
 }
 
 /** The scenarios of a plan that has no other faults. Undefined for any other plan. */
-export function turnsIn({ aims }: Pick<Plan, 'aims'>): readonly ScenarioTurn[] | undefined {
+export function scenarioSequenceOf({ aims }: Pick<Plan, 'aims'>): readonly ScenarioRef[] | undefined {
   return aims?.only === undefined ? undefined : (aims.turns ?? [{ name: aims.only.name }]);
 }
 

@@ -42,8 +42,8 @@ export interface ScenarioSelection {
   readonly isRequired: boolean;
 }
 
-/** A scenario in a shrunk plan. */
-export interface ScenarioTurn {
+/** Names a scenario, and perhaps one of its places. A shrunk plan runs a sequence of these. */
+export interface ScenarioRef {
   readonly name: string;
   /** A `placeName`. Absent: each of its places. */
   readonly place?: string;

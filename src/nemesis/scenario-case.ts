@@ -14,11 +14,11 @@ import {
   type ScenarioGoal,
   type ScenarioPlace,
   type ScenarioPoints,
+  type ScenarioRef,
   type ScenarioResult,
   type ScenarioState,
-  type ScenarioTurn,
+  scenarioSequenceOf,
   testOfScenarios,
-  turnsIn,
 } from '../core/index.ts';
 import { adviceForTotalOutage, causesFailovers, type Registration, silentConnections } from '../scenarios/index.ts';
 import type { Replicas } from './replicas.ts';
@@ -188,8 +188,8 @@ export class ScenarioCase {
         }
         names.add(name);
       }
-      const turns = turnsIn(view.plan)?.filter(({ name }) => name === scenario.name);
-      return places.filter((place) => turns?.some((turn) => isAt(turn, place)) ?? true);
+      const refs = scenarioSequenceOf(view.plan)?.filter(({ name }) => name === scenario.name);
+      return places.filter((place) => refs?.some((ref) => isAt(ref, place)) ?? true);
     });
   }
 
@@ -404,8 +404,8 @@ function withPlaceInWords(declared: ScenarioGoal): ScenarioGoal {
   return { ...declared, what: inWords(what), lack: inWords(lack) };
 }
 
-export function isAt(turn: ScenarioTurn, place: ScenarioPlace): boolean {
-  return turn.place === undefined || turn.place === nameOfPlace(place);
+export function isAt(ref: ScenarioRef, place: ScenarioPlace): boolean {
+  return ref.place === undefined || ref.place === nameOfPlace(place);
 }
 
 export function nameOfPlace(place: ScenarioPlace): string {

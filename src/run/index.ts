@@ -44,7 +44,7 @@ export {
   systemOf,
 } from './plan/expand.ts';
 export { atPromisedLevel, demandsTooMuch } from './plan/key-level.ts';
-export { withOnlyScenario, withOnlyTurns } from './plan/one-scenario.ts';
+export { withOnlyScenario, withScenarioSequence } from './plan/one-scenario.ts';
 export { namesPowerCuts, needsPrivateMounts, withoutPowerCuts } from './plan/power-cuts.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';
 export {

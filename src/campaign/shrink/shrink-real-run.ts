@@ -14,7 +14,7 @@ import {
   withFixedFaults,
 } from '../../core/index.ts';
 import { quote } from '../../report/index.ts';
-import { builtInSystems, type Expansion, requireEnvironment, resolvePlan, withOnlyTurns } from '../../run/index.ts';
+import { builtInSystems, type Expansion, requireEnvironment, resolvePlan, withScenarioSequence } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { listRuns } from '../planned-runs.ts';
@@ -29,7 +29,7 @@ import { exceeds, limitOf, measurePlanSize, type PlanSize, type SearchEnd, timel
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
 import { describeRun, describeShrink, type Election, electionsIn, explainStored } from './story.ts';
-import { type Evidence, evidenceIn, rankSuspects, scenariosBehind, turnsUntil } from './suspects.ts';
+import { type Evidence, evidenceIn, rankSuspects, scenariosBehind, sequenceUntilSuspect } from './suspects.ts';
 
 interface StoredFailure extends FailedRun {
   readonly dir: string;
@@ -174,13 +174,13 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
 
 /** The suspects alone, and then the last scenarios of a cluster together. */
 function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem, loadMaxMs: number): Plan[] {
-  const earlier = hasGroup(plan, 'failover') ? turnsUntil(evidence) : [];
+  const earlier = hasGroup(plan, 'failover') ? sequenceUntilSuspect(evidence) : [];
   const alone = rankSuspects(evidence).slice(0, SUSPECTS_MAX);
   const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
   // A user who ran one scenario for longer may have needed that time.
   const ownMs = plan.aims?.only === undefined || plan.isShrunk === true ? 0 : plan.phases.safetyMs;
-  return [...alone.map((turn) => [turn]), ...together]
-    .flatMap((turns) => withOnlyTurns(plan, turns, system) ?? [])
+  return [...alone.map((ref) => [ref]), ...together]
+    .flatMap((sequence) => withScenarioSequence(plan, sequence, system) ?? [])
     .map((usual) => withPhases(usual, { safetyMs: Math.min(Math.max(usual.phases.safetyMs, ownMs), loadMaxMs) }));
 }
 

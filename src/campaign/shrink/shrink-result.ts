@@ -6,7 +6,7 @@ import {
   type Plan,
   planNameLengthMax,
   type RunVerdict,
-  type ScenarioTurn,
+  type ScenarioRef,
   type Systems,
 } from '../../core/index.ts';
 import { type Expansion, type JobLimit, type NodeEnvironment, resolvePlan } from '../../run/index.ts';
@@ -43,8 +43,8 @@ export interface ShrinkProgress {
   readonly size: PlanSize;
   readonly fails?: FailureRate;
   /** On real processes: the scenarios to which that plan was reduced, and those of a trial that has just missed the failure. */
-  readonly scenarios?: readonly ScenarioTurn[];
-  readonly missedScenarios?: readonly ScenarioTurn[];
+  readonly scenarios?: readonly ScenarioRef[];
+  readonly missedScenarios?: readonly ScenarioRef[];
   /** On real processes each trial is a step. In simulation, a step is all trials of one reduction, if it has made the plan smaller. */
   readonly endsStep?: true;
 }

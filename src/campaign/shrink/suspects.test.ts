@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FaultReport, FaultStep, ScenarioResult } from '../../core/index.ts';
 import { classesOfRun } from './failure-class.ts';
-import { evidenceIn, rankSuspects, scenariosBehind, turnsUntil } from './suspects.ts';
+import { evidenceIn, rankSuspects, scenariosBehind, sequenceUntilSuspect } from './suspects.ts';
 import { aFinding, smallPlan } from './test-plans.ts';
 
 function ran(scenario: string, startsMs: readonly number[], place?: string): ScenarioResult {
@@ -46,7 +46,7 @@ it('suspects the last scenarios if the finding has no date', () => {
 });
 
 it('lists the scenarios until the suspect in their order', () => {
-  expect(turnsUntil({ findings: [finding], results })).toEqual([{ name: 'a' }, { name: 'b' }, { name: 'c', place: 'db' }]);
+  expect(sequenceUntilSuspect({ findings: [finding], results })).toEqual([{ name: 'a' }, { name: 'b' }, { name: 'c', place: 'db' }]);
 });
 
 it('names only the scenarios whose faults are left', () => {

@@ -5,8 +5,8 @@ import {
   type Ms,
   type Plan,
   type RunVerdict,
+  type ScenarioRef,
   type ScenarioResult,
-  type ScenarioTurn,
   type Span,
 } from '../../core/index.ts';
 import { findingsInOrder, leadingFinding } from '../../findings/index.ts';
@@ -34,30 +34,30 @@ export function evidenceIn(verdict: Pick<RunVerdict, 'results' | 'scenarios'>, c
 }
 
 /**
- * First the scenarios that the first finding names. Then, in turn, one that a later finding names, and one that ran near the first
+ * First the scenarios that the first finding names. Then, alternately, one that a later finding names, and one that ran near the first
  * finding: a later finding may be the same bug in a scenario that suits it better, or only a consequence.
  */
-export function rankSuspects({ findings: [first, ...later], results }: Evidence): ScenarioTurn[] {
+export function rankSuspects({ findings: [first, ...later], results }: Evidence): ScenarioRef[] {
   if (first === undefined) return [];
-  const named = (finding: Finding): ScenarioTurn[] =>
+  const named = (finding: Finding): ScenarioRef[] =>
     bySuspicion(finding, results)
       .filter(({ result }) => finding.scenarios?.some(({ name }) => name === result.scenario))
-      .map(turnOf);
+      .map(refOf);
   const own = distinct(named(first));
-  const others = (turns: readonly ScenarioTurn[]): ScenarioTurn[] => distinct([...own, ...turns]).slice(own.length);
+  const others = (refs: readonly ScenarioRef[]): ScenarioRef[] => distinct([...own, ...refs]).slice(own.length);
   const ofLater = others(later.flatMap((finding) => named(finding).slice(0, 1)));
-  const near = others(bySuspicion(first, results).map(turnOf));
-  const inTurn = Array.from({ length: Math.max(ofLater.length, near.length) }, (_, i) => [ofLater[i] ?? [], near[i] ?? []].flat());
-  return distinct([...own, ...inTurn.flat()]);
+  const near = others(bySuspicion(first, results).map(refOf));
+  const alternating = Array.from({ length: Math.max(ofLater.length, near.length) }, (_, i) => [ofLater[i] ?? [], near[i] ?? []].flat());
+  return distinct([...own, ...alternating.flat()]);
 }
 
 /** The scenarios of the run in their order, until the one that is suspected most. Repeats in a row count once. */
-export function turnsUntil({ findings: [first], results }: Evidence): ScenarioTurn[] {
+export function sequenceUntilSuspect({ findings: [first], results }: Evidence): ScenarioRef[] {
   const [suspect] = first === undefined ? [] : bySuspicion(first, results);
   if (suspect === undefined) return [];
   const earlier = listAttempts(results).filter(({ fromMs }) => fromMs < suspect.fromMs);
-  const turns = [...earlier, suspect].map(turnOf);
-  return turns.filter((turn, i) => !isSameTurn(turn, turns[i + 1]));
+  const sequence = [...earlier, suspect].map(refOf);
+  return sequence.filter((ref, i) => !isSameRef(ref, sequence[i + 1]));
 }
 
 /** The scenarios of a run that injected the faults which are left in this plan. */
@@ -87,14 +87,14 @@ function listAttempts(results: readonly ScenarioResult[]): Attempt[] {
   return results.flatMap((result) => result.spans.map((span) => ({ ...span, result }))).sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function turnOf({ result: { scenario, placeName } }: Attempt): ScenarioTurn {
+function refOf({ result: { scenario, placeName } }: Attempt): ScenarioRef {
   return placeName === undefined ? { name: scenario } : { name: scenario, place: placeName };
 }
 
-function distinct(turns: readonly ScenarioTurn[]): ScenarioTurn[] {
-  return turns.filter((turn, i) => turns.findIndex((other) => isSameTurn(turn, other)) === i);
+function distinct(refs: readonly ScenarioRef[]): ScenarioRef[] {
+  return refs.filter((ref, i) => refs.findIndex((other) => isSameRef(ref, other)) === i);
 }
 
-function isSameTurn(a: ScenarioTurn, b: ScenarioTurn | undefined): boolean {
+function isSameRef(a: ScenarioRef, b: ScenarioRef | undefined): boolean {
   return a.name === b?.name && a.place === b.place;
 }

@@ -8,7 +8,7 @@ import {
   exitCodes,
   type Plan,
   type RunVerdict,
-  type ScenarioTurn,
+  type ScenarioRef,
   type Systems,
   worldNamed,
 } from '../../core/index.ts';
@@ -135,9 +135,9 @@ function progressLine({ elapsedMs, trials, size, fails, scenarios, missedScenari
   return `${(elapsedMs / 1000).toFixed(0)} s, ${trials} ${trials === 1 ? 'trial' : 'trials'}: ${missed}${kept}${describeSize(size)}${rate}`;
 }
 
-function nameScenarios(turns: readonly ScenarioTurn[]): string {
-  const names = turns.map(({ name, place }) => readable(place === undefined ? name : `${name} at ${place}`));
-  return `${turns.length === 1 ? 'scenario' : 'scenarios'} ${names.join(', ')}`;
+function nameScenarios(sequence: readonly ScenarioRef[]): string {
+  const names = sequence.map(({ name, place }) => readable(place === undefined ? name : `${name} at ${place}`));
+  return `${sequence.length === 1 ? 'scenario' : 'scenarios'} ${names.join(', ')}`;
 }
 
 function describeRate({ count, of }: FailureRate): string {

@@ -2,7 +2,7 @@
  * A profile is the order of the scenarios in a run. Together they are the one script that chooses the
  * faults, beside the steps of the plan: first those of the time limit, and then those that extend the load.
  */
-import { awaitEnd, type FaultStep, type Script, sleep, turnsIn, worldNamed } from '../../core/index.ts';
+import { awaitEnd, type FaultStep, type Script, scenarioSequenceOf, sleep, worldNamed } from '../../core/index.ts';
 import { onlyWhile, whileAgreeing, withSchedule } from '../combinators.ts';
 import { storedFaults } from '../replay.ts';
 import type { ScenarioRunner } from '../runner.ts';
@@ -17,8 +17,8 @@ export function* chooseFaults(runner: ScenarioRunner, stored: readonly FaultStep
   const { view, run } = runner;
   const { aims, phases, world } = run.plan;
   if (aims === undefined) return yield* sleep(phases.safetyMs);
-  const turns = turnsIn(run.plan);
-  if (turns !== undefined) return yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, turns));
+  const sequence = scenarioSequenceOf(run.plan);
+  if (sequence !== undefined) return yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, sequence));
 
   const extension = new LoadExtension(runner);
   // Real nodes elect other leaders each time, so the stored targets would miss them.

@@ -2,7 +2,7 @@
  * A run of one scenario: it is repeated at each of its places until the time limit, and after that until it is triggered. A shrunk plan
  * may name the place, and other scenarios that come before each repeat. With `endsAtEvidence`, the run may end sooner.
  */
-import { checkRecovery, type Ms, restartsNodes, type ScenarioTurn, type Script, sleep, waitFor } from '../../core/index.ts';
+import { checkRecovery, type Ms, restartsNodes, type ScenarioRef, type Script, sleep, waitFor } from '../../core/index.ts';
 import { causesFailovers } from '../../scenarios/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import { isAt, type ScenarioCase } from '../scenario-case.ts';
@@ -18,9 +18,9 @@ const CALM_WRITES = 20;
 /** Quick attempts cost little, so they go on for this share of the time limit. */
 const TIME_SHARE_MIN = 0.5;
 
-export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTurn[]): Script {
+export function* oneScenario(runner: ScenarioRunner, sequence: readonly ScenarioRef[]): Script {
   const { view, run, cases } = runner;
-  const round = turns.flatMap((turn) => cases.filter(({ scenario }) => scenario.name === turn.name).map((own) => ({ turn, own })));
+  const round = sequence.flatMap((ref) => cases.filter(({ scenario }) => scenario.name === ref.name).map((own) => ({ ref, own })));
   const last = round.at(-1)?.own;
   if (last === undefined) return;
   const needsWrites = cases.some(({ registration }) => causesFailovers(registration)) && view.clusters.length > 0;
@@ -30,8 +30,8 @@ export function* oneScenario(runner: ScenarioRunner, turns: readonly ScenarioTur
   for (let roundCount = 0; ; roundCount += 1) {
     const faultCount = view.steps().length;
     const attemptCount = last.attempts.length;
-    for (const { turn, own } of round) {
-      for (const place of own.openPlaces().filter((each) => isAt(turn, each))) {
+    for (const { ref, own } of round) {
+      for (const place of own.openPlaces().filter((each) => isAt(ref, each))) {
         if (run.hasViolation() || (roundCount > 0 && !wantsRepeat(runner, last, roundCount))) return;
         const isFirst = cases.every(({ attempts }) => attempts.length === 0);
         if (!isFirst && own.scenario.uses.some(restartsNodes)) yield* checkRecovery();
@@ -73,7 +73,7 @@ function hasEvidence(own: ScenarioCase): boolean {
   const { scenario, view } = own;
   if (!own.statuses().every(({ result }) => result.state === 'tested' || result.state === 'unavailable')) return false;
   if (scenario.situation === undefined) return true;
-  // Attempts take turns in having snapshots, and in the order of the steps around a snapshot or a change of members.
-  const takesTurns = view.reportsSnapshots() || view.systemFaults.some(({ purpose }) => purpose !== undefined);
-  return own.openPlaces().every((place) => own.countSituationsAt(place) >= (takesTurns ? 2 : 1));
+  // Every other attempt has snapshots, or another order of the steps around a snapshot or a change of members.
+  const alternates = view.reportsSnapshots() || view.systemFaults.some(({ purpose }) => purpose !== undefined);
+  return own.openPlaces().every((place) => own.countSituationsAt(place) >= (alternates ? 2 : 1));
 }

@@ -40,9 +40,9 @@ import {
   runsPrograms,
   type SystemPlan,
   type Systems,
+  scenarioSequenceOf,
   selectedItem,
   targetsOf,
-  turnsIn,
   type Workload,
   type WorkloadPlan,
   type WorldName,
@@ -281,7 +281,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   requireAttachable(plan, system, workload);
   requireSameServices(plan.system, system);
   requireKindsOfScenarios(system);
-  for (const { name } of turnsIn(plan) ?? []) scenarioNamed(name, system);
+  for (const { name } of scenarioSequenceOf(plan) ?? []) scenarioNamed(name, system);
   const maxNodes = maxNodesOf(system);
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);

@@ -5,8 +5,8 @@ import {
   defined,
   type Plan,
   type ResolvedSystem,
+  type ScenarioRef,
   type ScenarioSelection,
-  type ScenarioTurn,
 } from '../../core/index.ts';
 import { majorityServes } from '../../scenarios/index.ts';
 import { faultSupport } from './expand.ts';
@@ -35,16 +35,16 @@ export function withOnlyScenario(plan: PlanWithDynamicFaults, only: ScenarioSele
 }
 
 /** For `shrink`: with these scenarios of its run in a row, and a majority phase only if it is the last. Undefined if the run had none. */
-export function withOnlyTurns(original: Plan, turns: readonly ScenarioTurn[], system: ResolvedSystem): Plan | undefined {
+export function withScenarioSequence(original: Plan, sequence: readonly ScenarioRef[], system: ResolvedSystem): Plan | undefined {
   const { core, aims, ...plan } = original;
-  const last = turns.at(-1);
+  const last = sequence.at(-1);
   if (aims === undefined || last === undefined) return undefined;
-  const names = turns.map(({ name }) => name);
+  const names = sequence.map(({ name }) => name);
   const agenda = narrowAgenda(agendaOf(subjectOf(original, system)), names);
   const { minOk: _minOk, ...limits } = plan.limits;
   const only = { name: last.name, isRequired: true };
-  const once = alone({ ...plan, limits }, { ...earlierFieldsOf(agenda), ...aims, only, turns, agenda }, system);
-  const phases = { ...once.phases, safetyMs: turns.length * once.phases.safetyMs };
+  const once = alone({ ...plan, limits }, { ...earlierFieldsOf(agenda), ...aims, only, turns: sequence, agenda }, system);
+  const phases = { ...once.phases, safetyMs: sequence.length * once.phases.safetyMs };
   if (last.name === majorityServes.name) return { ...once, phases, ...defined({ core }) };
   return { ...once, phases: { ...phases, coreMs: 0 } };
 }

@@ -6,7 +6,7 @@ import { drawPlan, type Fixed } from '../../../src/campaign/index.ts';
 import { cheapFirst } from '../../../src/campaign/sim/cheap-first.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { withOnlyTurns } from '../../../src/run/index.ts';
+import { withScenarioSequence } from '../../../src/run/index.ts';
 import { makeFolder } from '../../../src/test-resources.ts';
 import { runCli } from '../support/test-cli.ts';
 
@@ -57,7 +57,7 @@ it('leaves only short runs of a built-in system to the main thread', async () =>
 it('lets shrink make an ordinary run of one scenario from such a seed', async () => {
   const { plan, system } = (await drawerOf({}))(2);
   expect(plan.aims?.drawnFrom).toContain('fresh-commit');
-  expect(withOnlyTurns(plan, [{ name: 'fresh-commit' }], system)?.aims).not.toHaveProperty('drawnFrom');
+  expect(withScenarioSequence(plan, [{ name: 'fresh-commit' }], system)?.aims).not.toHaveProperty('drawnFrom');
 });
 
 it('names the scenarios that no seed has triggered, and lists its seeds in order as ordinary runs', async () => {
