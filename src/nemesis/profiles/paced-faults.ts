@@ -4,7 +4,7 @@ import { linksToReset, nextReset, resetOf } from '../../scenarios/index.ts';
 import { underLoad } from '../combinators.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import { instantMs } from '../schedules/index.ts';
-import { awaitLoad, type ServiceTurn, turnDurationMs, turnsOf } from './service-turns.ts';
+import { awaitLoad, type FaultAtService, faultDurationMs, faultsAtServices } from './faults-at-services.ts';
 
 /** A gap differs from the interval by up to this share, so that it does not follow a timer of the system. */
 const JITTER_SHARE = 0.3;
@@ -17,31 +17,31 @@ export const pacedFaults: Schedule<{ readonly runner: ScenarioRunner; readonly i
   *run({ runner, intervalMs }) {
     const { view, endMs: untilMs } = runner;
     const { seed } = view.plan;
-    let waiting: (ServiceTurn | LinkView)[] = [];
+    let waiting: (FaultAtService | LinkView)[] = [];
     yield* awaitLoad(runner);
     for (let count = 0; view.nowMs() < untilMs; count += 1) {
-      if (waiting.length === 0) waiting = drawOrder(allTurns(view), seed, 'paced order', count);
+      if (waiting.length === 0) waiting = drawOrder(allCandidates(view), seed, 'paced order', count);
       const jitter = JITTER_SHARE * (2 * drawUnit(seed, 'paced gap', count) - 1);
       const nextMs = view.nowMs() + Math.max(instantMs, intervalMs * (1 + jitter));
-      const turn = waiting.shift();
-      if (turn !== undefined) yield* takeTurn(turn, view);
+      const next = waiting.shift();
+      if (next !== undefined) yield* injectNext(next, view);
       yield* sleep(Math.ceil(Math.min(nextMs, untilMs) - view.nowMs()));
     }
   },
 };
 
-function allTurns(view: FullScenarioView): (ServiceTurn | LinkView)[] {
+function allCandidates(view: FullScenarioView): (FaultAtService | LinkView)[] {
   const ofServices = view.chosenFaults.filter(({ kind }) => kind !== 'reset');
   const links = view.allows('reset') ? linksToReset(view) : [];
-  return [...turnsOf(ofServices, view), ...links];
+  return [...faultsAtServices(ofServices, view), ...links];
 }
 
-function takeTurn(turn: ServiceTurn | LinkView, view: FullScenarioView): Script {
-  if ('service' in turn) return underLoad(turn.fault.drawAt(turn.service), turnDurationMs(turn.service, turn.fault, view));
-  const rule = nextReset(turn, view);
+function injectNext(next: FaultAtService | LinkView, view: FullScenarioView): Script {
+  if ('service' in next) return underLoad(next.fault.drawAt(next.service), faultDurationMs(next.service, next.fault, view));
+  const rule = nextReset(next, view);
   // Resets are rare here, so one that waits for requests breaks connections for its whole duration.
   const forMs = rule.loses === undefined ? instantMs : view.usualDurationMs;
-  const count = Math.max(1, Math.ceil(forMs / turn.gapMs));
-  const { spec } = resetOf(turn, rule.loses === undefined ? rule : { ...rule, count });
+  const count = Math.max(1, Math.ceil(forMs / next.gapMs));
+  const { spec } = resetOf(next, rule.loses === undefined ? rule : { ...rule, count });
   return underLoad(spec, forMs);
 }

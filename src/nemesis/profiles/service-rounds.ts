@@ -32,7 +32,7 @@ import type { ScenarioRunner } from '../runner.ts';
 import { instantMs } from '../schedules/index.ts';
 import { deeperOutages, furtherScenario, outagesOfFirstRound, partialReplies, playShared, stallOfFirstRound } from './depths.ts';
 import { failoversOfServices } from './failovers.ts';
-import { awaitLoad, type ServiceTurn, turnDurationMs, turnsOf } from './service-turns.ts';
+import { awaitLoad, type FaultAtService, faultDurationMs, faultsAtServices } from './faults-at-services.ts';
 import { Stalls } from './stalls.ts';
 
 const ROUND_MAX_MS: Ms = 20_000;
@@ -128,22 +128,22 @@ function* stallServices(slot: Slot, runner: ScenarioRunner): Script {
   if (slot.isWholeRound) yield* slot.stalls.repeat();
 }
 
-/** Half of a turn's time is for its fault, and half for the repeats. */
+/** Each pair of a fault and a service gets an equal share of the time: half for the fault, and half for its repeats. */
 function* visitServices({ faults, lengthMs, isWholeRound, stalls }: Slot, runner: ScenarioRunner): Script {
   const { view } = runner;
-  const turns = turnsOf(faults, view);
+  const pairs = faultsAtServices(faults, view);
   const endMs = view.nowMs() + lengthMs;
-  const halfTurnMs = lengthMs / turns.length / 2;
-  for (const turn of turns) {
-    if (isWholeRound) yield* wholeFault(turn, stalls, runner);
-    else yield* shortenedFault(turn, Math.max(instantMs, halfTurnMs), view);
-    const repeats = { ...turn, name: turn.service.name, untilMs: view.nowMs() + halfTurnMs, isWholeRound };
-    if (isWorthRepeating(turn.fault)) yield* runner.play(repeatedKills, repeats);
+  const halfShareMs = lengthMs / pairs.length / 2;
+  for (const pair of pairs) {
+    if (isWholeRound) yield* wholeFault(pair, stalls, runner);
+    else yield* shortenedFault(pair, Math.max(instantMs, halfShareMs), view);
+    const repeats = { ...pair, name: pair.service.name, untilMs: view.nowMs() + halfShareMs, isWholeRound };
+    if (isWorthRepeating(pair.fault)) yield* runner.play(repeatedKills, repeats);
     if (!isWholeRound && view.nowMs() >= endMs) return;
   }
 }
 
-function* wholeFault({ service, fault }: ServiceTurn, stalls: Stalls, runner: ScenarioRunner): Script {
+function* wholeFault({ service, fault }: FaultAtService, stalls: Stalls, runner: ScenarioRunner): Script {
   const { view } = runner;
   const isPause = fault.kind === 'pause' && !fault.isBurst;
   const rolling = runner.placesOf(rollingPause).find((place) => place.service === service);
@@ -153,27 +153,27 @@ function* wholeFault({ service, fault }: ServiceTurn, stalls: Stalls, runner: Sc
   }
 
   // A scenario takes the place of the usual fault, unless that has more to show: a failover, or the only downtime of the service.
-  const forMs = turnDurationMs(service, fault, view);
-  const scenario = scenarioOfTurn({ service, fault }, runner);
+  const forMs = faultDurationMs(service, fault, view);
+  const scenario = scenarioFor({ service, fault }, runner);
   const showsMore = service.nodes.length > 1 || forMs > view.usualDurationMs || linksOf(service, view).length === 0;
-  if (scenario === undefined || showsMore) yield* stalls.ofTurn({ service, fault }, forMs) ?? underLoad(fault.drawAt(service), forMs);
+  if (scenario === undefined || showsMore) yield* stalls.asStall({ service, fault }, forMs) ?? underLoad(fault.drawAt(service), forMs);
   if (scenario !== undefined) yield* scenario;
 }
 
 /** All dependencies stall together when the last one is due, instead of a partition of each. A stop signal goes with each first kill. */
-function scenarioOfTurn({ service, fault }: ServiceTurn, runner: ScenarioRunner): Script<unknown> | undefined {
+function scenarioFor({ service, fault }: FaultAtService, runner: ScenarioRunner): Script<unknown> | undefined {
   const { view } = runner;
   if (runner.run.hasViolation() || fault !== view.chosenFaults.find(({ kind }) => kind === fault.kind)) return undefined;
   const stall = stallOfFirstRound(runner);
   if (fault.kind === 'partition' && stall?.services.includes(service) === true) {
-    const last = turnsOf([fault], view).findLast((turn) => stall.services.includes(turn.service));
+    const last = faultsAtServices([fault], view).findLast((pair) => stall.services.includes(pair.service));
     return last?.service === service ? playShared(dependencyStall, stall, runner) : sleep(0);
   }
   const stop = runner.placesOf(gracefulStop).find((place) => place === service);
   return fault.kind === 'kill' && stop !== undefined ? runner.play(gracefulStop, stop) : undefined;
 }
 
-function shortenedFault({ service, fault }: ServiceTurn, maxMs: Ms, view: FullScenarioView): Script {
-  const forMs = Math.round(Math.min(turnDurationMs(service, fault, view), maxMs));
+function shortenedFault({ service, fault }: FaultAtService, maxMs: Ms, view: FullScenarioView): Script {
+  const forMs = Math.round(Math.min(faultDurationMs(service, fault, view), maxMs));
   return underLoad(fault.drawAt(service), forMs);
 }

@@ -5,7 +5,7 @@
 import { type FullScenarioView, type LinkView, type Ms, type Script, selectedItem } from '../../core/index.ts';
 import { linksOf, repeatedStalls, type ShortStall, STALL_MAX_MS, showsGivingUp } from '../../scenarios/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
-import type { ServiceTurn } from './service-turns.ts';
+import type { FaultAtService } from './faults-at-services.ts';
 
 /** The mean rest after a fault. One of the usual length would have it too. */
 const USUAL_REST_MS: Ms = 200;
@@ -19,14 +19,14 @@ export class Stalls {
     this.#leftMs = selectedItem(runner.view.agenda, repeatedStalls.name)?.extraMs ?? 0;
   }
 
-  /** The fault of this turn as a stall of at least its usual length. Undefined if it cannot be one, or the time is spent. */
-  ofTurn(turn: ServiceTurn, usualMs: Ms): Script | undefined {
+  /** This fault as a stall of at least its usual length. Undefined if it cannot be one, or the time is spent. */
+  asStall(pair: FaultAtService, usualMs: Ms): Script | undefined {
     const { view, run } = this.#runner;
     const [place] = this.#runner.placesOf(repeatedStalls);
-    const links = stalledBy(turn, view);
+    const links = stalledBy(pair, view);
     const mostMs = Math.min(STALL_MAX_MS, usualMs + this.#leftMs);
     if (place === undefined || mostMs <= usualMs || !links.some(showsGivingUp) || run.hasViolation()) return undefined;
-    const fault = turn.fault.drawAt(turn.service);
+    const fault = pair.fault.drawAt(pair.service);
     return this.#insteadOfUsual({ ...place, links, fault, leastMs: usualMs, mostMs });
   }
 
@@ -64,7 +64,7 @@ export class Stalls {
 }
 
 /** With replicas, calls may go to another node. A paused service sends no calls of its own. */
-function stalledBy({ service, fault }: ServiceTurn, view: FullScenarioView): LinkView[] {
+function stalledBy({ service, fault }: FaultAtService, view: FullScenarioView): LinkView[] {
   if (service.nodes.length > 1 || fault.isBurst) return [];
   const links = linksOf(service, view).filter(({ from, to }) => from !== to);
   if (fault.kind === 'partition') return links;

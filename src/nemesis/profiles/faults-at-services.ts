@@ -16,7 +16,8 @@ import type { ScenarioRunner } from '../runner.ts';
 /** The load before the first fault. */
 const CALM_MS: Ms = 500;
 
-export interface ServiceTurn {
+/** A fault, and the service that it is injected at. */
+export interface FaultAtService {
   readonly service: ServiceView;
   readonly fault: ChosenFault;
 }
@@ -35,7 +36,7 @@ export function* awaitLoad(runner: ScenarioRunner): Script {
  * Each of these faults at each service that it suits. A service comes before those that it dials, so
  * that its own restart does not repair what their restarts break.
  */
-export function turnsOf(faults: readonly ChosenFault[], view: FullScenarioView): ServiceTurn[] {
+export function faultsAtServices(faults: readonly ChosenFault[], view: FullScenarioView): FaultAtService[] {
   return diallersFirst(view).flatMap((service) => {
     const suitable = faults.filter(({ kind }) => suits(kind, service, view));
     return suitable.map((fault) => ({ service, fault }));
@@ -43,7 +44,7 @@ export function turnsOf(faults: readonly ChosenFault[], view: FullScenarioView):
 }
 
 /** A partition also outlasts the sleep of a worker. */
-export function turnDurationMs(service: ServiceView, fault: ChosenFault, view: FullScenarioView): Ms {
+export function faultDurationMs(service: ServiceView, fault: ChosenFault, view: FullScenarioView): Ms {
   const sleepMs = fault.kind === 'partition' && !fault.isBurst ? longestSleepMs(service, view) : 0;
   return durationAt(service, fault, view) + sleepMs;
 }
@@ -67,6 +68,6 @@ function suits(kind: string, service: ServiceView, view: FullScenarioView): bool
   const services = view.services;
   if (kind === 'partition') return !hasNoLinks(service, view);
   if (needsData(kind) && service.isDiskless === true) return services.every(({ isDiskless }) => isDiskless === true);
-  // The seed has drawn the nodes whose disks may be damaged, so such a fault has only one turn.
+  // The seed has drawn the nodes whose disks may be damaged, so such a fault is injected at only one service.
   return faultKindOf(kind)?.damagesDisk !== true || service === services[0];
 }
