@@ -11,9 +11,9 @@
  */
 import { type Cluster, disksOf, notBack, type PowerCutLoss, processesOf, type StartOptions } from '../cluster/index.ts';
 import { type Done, FaultlineError, GRACE_FACTOR, type JsonObject, type LastingDiskRule, type Ms, type NodeId } from '../core/index.ts';
+import { createNodeLocks } from './node-locks.ts';
 import type { NodeEffect, NodeEffects } from './targets.ts';
 import { createNodeStates, type Hold } from './targets.ts';
-import { createTurns } from './turns.ts';
 
 export interface NodeKeeper {
   /** `whileDown` is called for each node once it is down and before anything can start it; its error makes the effect `missing`. */
@@ -91,7 +91,7 @@ export function createNodeKeeper(
   events: NodeKeeperEvents,
 ): NodeKeeper {
   const mover = createMover(cluster, nodes, startOptions, events);
-  const { turns, stateOf, settle, whenSettled } = mover;
+  const { locks, stateOf, settle, whenSettled } = mover;
   const processes = processesOf(cluster);
   const disks = disksOf(cluster);
 
@@ -142,7 +142,7 @@ export function createNodeKeeper(
 
   function revive(node: NodeId): void {
     // A start that has just failed must still see that the node has crashed.
-    turns.take([node], (finish) => {
+    locks.acquire([node], (finish) => {
       stateOf(node).crashed = false;
       finish();
       settle();
@@ -168,7 +168,7 @@ export function createNodeKeeper(
     const nodeEffects = new Map<NodeId, NodeEffect>();
     for (const node of targets) stateOf(node)[hold].add(fault);
     for (const node of targets) {
-      (hold === 'downBy' ? takeTurnToStop : turns.take)([node], (finish) => {
+      (hold === 'downBy' ? acquireToStop : locks.acquire)([node], (finish) => {
         const state = cluster.state(node);
         const isAlreadyAffected = state === 'down' || (hold === 'pausedBy' && state === 'paused');
         const conclude = (nodeEffect: NodeEffect): void => {
@@ -190,7 +190,7 @@ export function createNodeKeeper(
 
   function powerCut(fault: string, targets: readonly NodeId[], done: PowerCutDone): void {
     for (const node of targets) stateOf(node).downBy.add(fault);
-    takeTurnToStop(targets, (finish) => {
+    acquireToStop(targets, (finish) => {
       const victims = targets.filter((node) => cluster.state(node) !== 'down');
       const answer = (error?: Error, loss: PowerCutLoss = {}, hasData?: readonly NodeId[]): void => {
         const nodeEffects = targets.map((node): [NodeId, NodeEffect] => {
@@ -206,9 +206,9 @@ export function createNodeKeeper(
   }
 
   /** A start at which a file operation is held would not end by itself, so it is interrupted. The caller's hold keeps the node down. */
-  function takeTurnToStop(targets: readonly NodeId[], stop: (finish: () => void) => void): void {
+  function acquireToStop(targets: readonly NodeId[], stop: (finish: () => void) => void): void {
     const isHeldInStart = (node: NodeId): boolean => cluster.state(node) === 'starting' && disks.files?.heldAt(node) !== undefined;
-    if (targets.length === 0 || !targets.every(isHeldInStart)) return turns.take(targets, stop);
+    if (targets.length === 0 || !targets.every(isHeldInStart)) return locks.acquire(targets, stop);
     for (const node of targets) stateOf(node).isInterrupted = true;
     stop(() => {});
   }
@@ -228,14 +228,14 @@ export function createNodeKeeper(
 
 /** Starts, pauses and resumes nodes until each is in the state that its holds require. */
 function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (node: NodeId) => StartOptions, events: NodeKeeperEvents) {
-  const turns = createTurns();
+  const locks = createNodeLocks();
   const stateOf = createNodeStates(nodes);
   let waiters: { readonly nodes: readonly NodeId[]; done(): void }[] = [];
   let healing = false;
   let settling = false;
   let settleAgain = false;
 
-  return { turns, stateOf, settle, whenSettled, heal };
+  return { locks, stateOf, settle, whenSettled, heal };
 
   function heal(kept: readonly string[], done: Done): void {
     healing = true;
@@ -263,8 +263,8 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     settling = true;
     while (settleAgain) {
       settleAgain = false;
-      for (const node of nodes) if (turns.free(node)) startMove(node);
-      const ready = waiters.filter((waiter) => waiter.nodes.every((node) => turns.free(node) && moveOf(node) === 'none'));
+      for (const node of nodes) if (locks.isFree(node)) startMove(node);
+      const ready = waiters.filter((waiter) => waiter.nodes.every((node) => locks.isFree(node) && moveOf(node) === 'none'));
       waiters = waiters.filter((waiter) => !ready.includes(waiter));
       for (const waiter of ready) waiter.done();
     }
@@ -285,7 +285,7 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
 
   /** A node starts after the services that it needs, unless they will not come back by themselves. */
   function isAwaited(service: readonly NodeId[]): boolean {
-    const isMoving = (node: NodeId): boolean => !turns.free(node) || moveOf(node) !== 'none';
+    const isMoving = (node: NodeId): boolean => !locks.isFree(node) || moveOf(node) !== 'none';
     const isHeld = (node: NodeId): boolean => stateOf(node).downBy.size + stateOf(node).pausedBy.size > 0;
     if (healing) return service.some(isMoving);
     return service.every((node) => cluster.state(node) !== 'up') && service.some((node) => isMoving(node) || isHeld(node));
@@ -295,7 +295,7 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     const move = moveOf(node);
     const heedsNeeds = healing || stateOf(node).ignoresNeeds !== true;
     if (move === 'none' || (move === 'start' && heedsNeeds && events.neededBy?.(node).some(isAwaited) === true)) return;
-    turns.take([node], (finish) => {
+    locks.acquire([node], (finish) => {
       const fromMs = cluster.clock.now();
       const answer = (error?: Error, started?: { readonly boot: number }): void => {
         if (error !== undefined) moveFailed(node, move, error, fromMs);

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { createTurns } from './turns.ts';
+import { createNodeLocks } from './node-locks.ts';
 
-describe('turns', () => {
+describe('actions under node locks', () => {
   it('run one at a time on each node, in order, and wait until all of their nodes are free', () => {
-    const turns = createTurns();
+    const locks = createNodeLocks();
     const log: string[] = [];
     const finishers = new Map<string, () => void>();
     const take = (name: string, nodes: readonly string[]): void =>
-      turns.take(nodes, (finish) => {
+      locks.acquire(nodes, (finish) => {
         log.push(name);
         finishers.set(name, finish);
       });
@@ -16,20 +16,20 @@ describe('turns', () => {
     take('late', ['n2']);
     take('free', ['n3']);
     expect(log).toEqual(['a', 'free']);
-    expect([turns.free('n2'), turns.free('n3'), turns.free('n4')]).toEqual([false, false, true]);
+    expect([locks.isFree('n2'), locks.isFree('n3'), locks.isFree('n4')]).toEqual([false, false, true]);
     finishers.get('a')?.();
     expect(log).toEqual(['a', 'free', 'both']);
     finishers.get('both')?.();
     expect(log).toEqual(['a', 'free', 'both', 'late']);
     finishers.get('late')?.();
-    expect([turns.free('n1'), turns.free('n2')]).toEqual([true, true]);
+    expect([locks.isFree('n1'), locks.isFree('n2')]).toEqual([true, true]);
   });
 
-  it('may finish, or add another turn, while they begin', () => {
-    const turns = createTurns();
+  it('may finish, or add another action, while they begin', () => {
+    const locks = createNodeLocks();
     const log: number[] = [];
     const again = (count: number): void =>
-      turns.take(['n1'], (finish) => {
+      locks.acquire(['n1'], (finish) => {
         log.push(count);
         if (count < 3) again(count + 1);
         finish();
