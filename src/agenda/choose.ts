@@ -81,7 +81,7 @@ class Planner {
   choose(): Choice {
     const checksRecovery = this.#reasonsAgainstAll().length === 0;
     if (checksRecovery) this.#addFaultsOfGroups();
-    const items = this.#only === undefined ? this.#itemsInTurn() : [this.#itemAlone(this.#only)];
+    const items = this.#only === undefined ? this.#itemsOfWholeRun() : [this.#itemAlone(this.#only)];
     const { hasDefaultFaults } = this.#request;
     const agenda = { profile: this.#profile(), groups: this.#groups, checksRecovery, hasDefaultFaults, items };
     return { agenda, scenarioFaults: this.#faults.names };
@@ -139,7 +139,7 @@ class Planner {
     }
   }
 
-  #itemsInTurn(): AgendaItem[] {
+  #itemsOfWholeRun(): AgendaItem[] {
     // If a change of the settings would bring the scenarios for databases, it would bring the failovers too.
     const hasFailovers = this.#groups.includes('database') ? this.#groups.includes('failover') : this.#suits('failover');
     const shape = runShapeOf(this.#subject, hasFailovers, this.#faults.names);

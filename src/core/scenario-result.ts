@@ -4,7 +4,7 @@ import type { Span } from './spans.ts';
 /**
  * - `tested`: it was triggered under load.
  * - `not-triggered`: it ran, but something that it waited for did not happen.
- * - `no-time`: the faults ended before its turn.
+ * - `no-time`: the faults ended before it could run.
  * - `not-selected`: the options of the run leave it out.
  * - `unavailable`: the system, or the faults of the run, lack something that it needs.
  */

@@ -91,7 +91,7 @@ export interface FullScenarioContext extends ScenarioContext {
   readonly view: FullScenarioView;
   /** From edition 2 on, for a system without services. */
   readonly clients?: ScenarioClients;
-  /** It grows by one with each attempt of the scenario, and begins with the seed. A scenario varies its order by it. */
+  /** The number of this attempt, counted from the seed. A scenario uses it to vary the order of its steps. */
   readonly turn?: number;
   /** Only on FUSE disks. */
   readonly points?: ScenarioPoints;

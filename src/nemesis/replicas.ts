@@ -50,7 +50,7 @@ export class Replicas {
   #reportsLeaders = false;
   #foundLeader: NodeId | undefined;
   #drawCount = 0;
-  #turnCount = 0;
+  #guessCount = 0;
 
   constructor(view: RunView, service: ServicePlan) {
     const timing = serviceOf(view.system, service.nodes[0] ?? '').promises.timing?.(view.plan.system.config);
@@ -65,8 +65,8 @@ export class Replicas {
   /** If no node reports that it leads and none was found, those that have just acknowledged writes stand for the leader in turn. */
   leader(): NodeId {
     const writers = this.#writers();
-    this.#turnCount += 1;
-    return this.#reportedLeader() ?? this.#foundLeader ?? writers[this.#turnCount % writers.length] ?? '';
+    this.#guessCount += 1;
+    return this.#reportedLeader() ?? this.#foundLeader ?? writers[this.#guessCount % writers.length] ?? '';
   }
 
   /**

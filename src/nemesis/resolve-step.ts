@@ -92,8 +92,8 @@ function createOnNodes(step: NodeStep, order: number, affected: readonly NodeId[
       if (step.kind === 'kill' && step.ignoresNeeds === true) keeper.ignoreNeedsOnce(affected);
       if (how !== 'restart') return createNodeFault(step.id, { ...acts, how }, affected, keeper, disks);
       const { binary, allAtOnce } = step as NodeStep & { kind: 'restart' };
-      const turns = allAtOnce === true ? [affected] : drawOrder(affected, context.seed, 'restart', step.id).map((node) => [node]);
-      return createRestartFault(step.id, turns, context, binary === undefined ? undefined : { settings: { binary }, isLasting: true });
+      const groups = allAtOnce === true ? [affected] : drawOrder(affected, context.seed, 'restart', step.id).map((node) => [node]);
+      return createRestartFault(step.id, groups, context, binary === undefined ? undefined : { settings: { binary }, isLasting: true });
     }
     case 'load':
       return context.loadGate.createFault(affected);

@@ -129,7 +129,9 @@ export class ScenarioRunner {
     yield* asScenario(scenario.name, snapshotsThroughout(own, this.run));
     const { clients, plan } = this.run;
     const points = plan.aims?.watchesFiles === true ? own.points : undefined;
-    const call = new ScenarioCall({ ...own, clients, points, turn: plan.seed + own.attempts.length }, (name) => this.replicasOf(name));
+    const call = new ScenarioCall({ ...own, clients, points, attemptNumber: plan.seed + own.attempts.length }, (name) =>
+      this.replicasOf(name),
+    );
     attempt.result = yield* asScenario(scenario.name, call.run(place));
     yield* heal();
     const serves = options.overlapsNext === true || (yield* this.#recover(attempt.result));

@@ -86,7 +86,8 @@ interface Callee {
   readonly view: FullScenarioView;
   readonly checks: ScenarioChecks;
   readonly clients: ClientsView | undefined;
-  readonly turn: number;
+  /** The seed plus the number of earlier attempts. */
+  readonly attemptNumber: number;
   /** Undefined unless the nodes have FUSE disks for the scenario. */
   readonly points?: ScenarioPoints['byPlace'] | undefined;
 }
@@ -96,7 +97,7 @@ export class ScenarioCall {
   readonly #view: FullScenarioView;
   readonly #checks: ScenarioChecks;
   readonly #clients: ClientsView | undefined;
-  readonly #turn: number;
+  readonly #attemptNumber: number;
   readonly #points: Callee['points'];
   readonly #replicasOf: (serviceName: string) => Replicas;
   readonly #faults: string[] = [];
@@ -112,12 +113,12 @@ export class ScenarioCall {
   #returned: unknown;
   #fullSpeedCount = 0;
 
-  constructor({ scenario, view, checks, clients, turn, points }: Callee, replicasOf: (serviceName: string) => Replicas) {
+  constructor({ scenario, view, checks, clients, attemptNumber, points }: Callee, replicasOf: (serviceName: string) => Replicas) {
     this.#scenario = scenario;
     this.#view = view;
     this.#checks = checks;
     this.#clients = clients;
-    this.#turn = turn;
+    this.#attemptNumber = attemptNumber;
     this.#points = points;
     this.#replicasOf = replicasOf;
     this.#endMs = view.nowMs() + checks.durationMaxMs;
@@ -180,7 +181,7 @@ export class ScenarioCall {
     const { unexpected } = this.#checks;
     return {
       view: this.#view,
-      turn: this.#turn,
+      turn: this.#attemptNumber,
       ...(this.#clients !== undefined && { clients: this.#scenarioClients(this.#clients) }),
       ...(this.#points !== undefined && { points: this.#scenarioPoints(this.#points) }),
       injectInPairs: (kind) => {

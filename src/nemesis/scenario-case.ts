@@ -85,7 +85,7 @@ export class ScenarioCase {
   readonly points: ScenarioPoints['byPlace'] = new Map();
   readonly #options: CaseOptions;
   readonly #leftOut: LeftOutItem | undefined;
-  /** The places at its last turn. */
+  /** The places that it had when it was last due to run. */
   #places: readonly ScenarioPlace[] | undefined;
 
   constructor(options: CaseOptions) {
@@ -145,7 +145,7 @@ export class ScenarioCase {
     return { result, ofWorld };
   }
 
-  /** One for each name of a place. A module's `places` may depend on the moment, so only its turn counts. */
+  /** One for each name of a place. A module's `places` may depend on the moment, so they count only when it is due to run. */
   statuses(): PlaceStatus[] {
     const places = this.registration === undefined ? (this.#places ?? []) : this.#findPlaces();
     const byName = new Map<string, PlaceStatus>();
@@ -161,7 +161,7 @@ export class ScenarioCase {
     return [...byName.values()];
   }
 
-  /** For a scenario that has no place, or never had its turn. */
+  /** For a scenario that has no place, or was never due to run. */
   statusWithoutPlace(obstacle: Obstacle | undefined = this.#missingFaults() ?? this.#lackOfPlaces()): PlaceStatus {
     const { name } = this.scenario;
     const result = this.#resultOf([], obstacle);
@@ -324,7 +324,7 @@ export class ScenarioCase {
     }
     const state = obstacle?.isLeftOut === true ? 'not-selected' : 'unavailable';
     if (obstacle !== undefined) return { ...common, state, detail: obstacle.lack, advice: obstacle.advice };
-    const { lack, advice } = this.#whyNoTurn(declared);
+    const { lack, advice } = this.#whyNotRun(declared);
     return { ...common, state: 'no-time', detail: declared?.lack ?? lack, advice };
   }
 
@@ -345,7 +345,7 @@ export class ScenarioCase {
     return { situation: { what, isSeen: false, lack: typeof lack === 'string' ? lack : 'the scenario did not return true' } };
   }
 
-  #whyNoTurn(declared: ScenarioGoal | undefined): Obstacle {
+  #whyNotRun(declared: ScenarioGoal | undefined): Obstacle {
     const { run, hasMissedStart, hasStoppedServing } = this.#options;
     if (hasMissedStart()) {
       return { lack: 'the system did not begin to serve', advice: "Read the nodes' logs, and raise `readyTimeout` if they start slowly" };

@@ -42,7 +42,7 @@ const ofLongScenario = { group: 'database', since: 2, isDefault: notByDefault, s
 const slowDisks = (): string[] => ['slow-disk'];
 
 /**
- * A line here lists a scenario, makes it selectable, gives it a turn in default runs, and a result in the verdict.
+ * A line here lists a scenario, makes it selectable, adds it to default runs, and gives it a result in the verdict.
  * The failovers that show the most common mistakes come first, because a slow system has no time for all.
  */
 export const registry: readonly Registration[] = [
@@ -114,7 +114,7 @@ export const registry: readonly Registration[] = [
   { scenario: majorityServes, group: 'coverage', suits: 'nodes', isOnce: true },
 ];
 
-// The profiles give these scenarios a particular turn, and inject some faults between them.
+// The profiles run these scenarios in a particular order, and inject some faults between them.
 export { dependenciesIn, type Outage } from './application/outages.ts';
 export { hasSleptThroughTruncations, SPLIT_MS, TRUNCATION_MS } from './application/partial-replies.ts';
 export { isWorthRepeating } from './application/repeated-kills.ts';

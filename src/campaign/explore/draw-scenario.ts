@@ -13,7 +13,7 @@ import { singleScenarioNumber } from './seed-shares.ts';
 const TIME_LIMIT = { warmUpMs: 1000, failovers: 5, attemptsMinMs: 2000 } as const;
 /** Operations are most of a run's cost. With fewer than these in a second, several scenarios miss their situation. */
 const RATE_MAX = 100;
-/** A costly scenario takes its turn in one of this many rounds. */
+/** A costly scenario runs in one of this many rounds. */
 const COSTLY_ROUNDS = 4;
 
 /** Undefined if the system can have none of the scenarios. Like a seed of a swarm, the run leaves its open goals to the others. */
@@ -67,11 +67,11 @@ function candidatesOf({ items }: Agenda): string[] {
   return selected.filter((name) => ['failover', 'database'].includes(registrationOf(name)?.group ?? ''));
 }
 
-/** The scenario whose turn it is, and then those that stand in if it cannot run. */
+/** The scenario that is due for this seed, and then those that stand in if it cannot run. */
 function orderOfSeed(names: readonly string[], seed: number): string[] {
   const cheap = names.filter((name) => !isCostly(name));
-  const turns = [...Array.from({ length: COSTLY_ROUNDS - 1 }, () => cheap).flat(), ...names];
-  const due = turns[singleScenarioNumber(seed) % turns.length];
+  const rotation = [...Array.from({ length: COSTLY_ROUNDS - 1 }, () => cheap).flat(), ...names];
+  const due = rotation[singleScenarioNumber(seed) % rotation.length];
   return due === undefined ? [] : [due, ...drawOrder(cheap, seed, 'deep', 'scenario')];
 }
 

@@ -91,7 +91,7 @@ class SimulatedConnection implements Connection {
   #boot: number | undefined;
   #waiting: Done | undefined;
   /** Rises with each request, and when the connection ends. Replies to an earlier request are ignored. */
-  #turn = 0;
+  #sequenceNumber = 0;
   #requestId: number | undefined;
   #isOpen = true;
   #broken = false;
@@ -118,27 +118,27 @@ class SimulatedConnection implements Connection {
   send(request: Request, done: Done): void {
     if (this.#waiting !== undefined) throw connectionBusy(request);
     this.#waiting = done;
-    this.#turn += 1;
-    const turn = this.#turn;
-    if (!this.#isOpen) return this.#failLater(turn, 'refused');
-    this.#dialAndSend(turn, request);
+    this.#sequenceNumber += 1;
+    const sequenceNumber = this.#sequenceNumber;
+    if (!this.#isOpen) return this.#failLater(sequenceNumber, 'refused');
+    this.#dialAndSend(sequenceNumber, request);
   }
 
-  #dialAndSend(turn: number, request: Request): void {
+  #dialAndSend(sequenceNumber: number, request: Request): void {
     if (this.#boot === undefined) {
       const again = (): void => {
         // If the client gave up before it was connected, it sends nothing.
-        if (turn === this.#turn) this.#dialAndSend(turn, request);
+        if (sequenceNumber === this.#sequenceNumber) this.#dialAndSend(sequenceNumber, request);
       };
       if (this.#network.keepBack(this.#links, again)) return;
-      if (this.#network.options.table.refuses(this.#there) || !this.#target.listens) return this.#failLater(turn, 'refused');
+      if (this.#network.options.table.refuses(this.#there) || !this.#target.listens) return this.#failLater(sequenceNumber, 'refused');
       this.#boot = this.#target.boot;
       for (const link of this.#links) this.#network.options.table.connected(link);
       this.#network.opened(this);
     }
     const sent = copied(request);
     this.#carry(this.#there, 'request', { method: request.method, path: request.path }, sent.text, (copies) => {
-      this.#requestArrives(turn, sent.text, sent.request);
+      this.#requestArrives(sequenceNumber, sent.text, sent.request);
       // The copy counts as sent on another connection. Its response is ignored.
       if (copies === 2) this.#target.enter(() => this.#target.request(copied(request).request, () => undefined));
     });
@@ -147,7 +147,7 @@ class SimulatedConnection implements Connection {
   close(): void {
     this.#isOpen = false;
     this.#waiting = undefined;
-    this.#turn += 1;
+    this.#sequenceNumber += 1;
     this.#network.ended(this);
     const id = this.#requestId;
     if (id !== undefined) this.#cancelLater(id);
@@ -158,27 +158,27 @@ class SimulatedConnection implements Connection {
     this.#network.ended(this);
     this.#broken = true;
     this.#requestId = undefined;
-    const turn = this.#turn;
+    const sequenceNumber = this.#sequenceNumber;
     this.#inform(() => {
       this.#isOpen = false;
-      this.#fail(turn, 'reset');
+      this.#fail(sequenceNumber, 'reset');
     });
   }
 
   /** The node serves a request that was sent even if the client has given up since then. The client gets no response then. */
-  #requestArrives(turn: number, text: string, request: Request): void {
+  #requestArrives(sequenceNumber: number, text: string, request: Request): void {
     if (this.#broken) return this.#dropped(text);
     const { journal, loop } = this.#network.options;
-    journal.record(loop.nowUs, 'request', this.#who, turn, text);
+    journal.record(loop.nowUs, 'request', this.#who, sequenceNumber, text);
     if (this.#boot !== this.#target.boot || !this.#target.listens) return this.breakOff();
     this.#target.enter(() => {
       const id = this.#target.request(request, (response) => {
-        if (turn !== this.#turn || this.#broken) return;
+        if (sequenceNumber !== this.#sequenceNumber || this.#broken) return;
         this.#requestId = undefined;
-        this.#respond(turn, response);
+        this.#respond(sequenceNumber, response);
       });
       if (id === undefined) return;
-      if (turn === this.#turn && !this.#broken) this.#requestId = id;
+      if (sequenceNumber === this.#sequenceNumber && !this.#broken) this.#requestId = id;
       else this.#cancelLater(id);
     });
   }
@@ -191,12 +191,12 @@ class SimulatedConnection implements Connection {
     });
   }
 
-  #respond(turn: number, response: Response): void {
+  #respond(sequenceNumber: number, response: Response): void {
     const text = JSON.stringify(response);
     this.#carry(this.#back, 'response', { status: response.status }, text, () => {
       const { journal, loop } = this.#network.options;
-      journal.record(loop.nowUs, 'response', this.#who, turn, text);
-      if (turn !== this.#turn) return;
+      journal.record(loop.nowUs, 'response', this.#who, sequenceNumber, text);
+      if (sequenceNumber !== this.#sequenceNumber) return;
       this.#reply({ ok: true, response: JSON.parse(text) as Response });
     });
   }
@@ -226,18 +226,18 @@ class SimulatedConnection implements Connection {
 
   #dropped(text: string): void {
     const { journal, loop } = this.#network.options;
-    journal.record(loop.nowUs, 'drop', this.#who, this.#turn, text);
+    journal.record(loop.nowUs, 'drop', this.#who, this.#sequenceNumber, text);
   }
 
-  #failLater(turn: number, error: ConnectionError): void {
+  #failLater(sequenceNumber: number, error: ConnectionError): void {
     this.#later(() => {
       if (error === 'refused') this.#isOpen = false;
-      this.#fail(turn, error);
+      this.#fail(sequenceNumber, error);
     });
   }
 
-  #fail(turn: number, error: ConnectionError): void {
-    if (turn !== this.#turn) return;
+  #fail(sequenceNumber: number, error: ConnectionError): void {
+    if (sequenceNumber !== this.#sequenceNumber) return;
     this.#reply({ ok: false, error });
   }
 

@@ -1,4 +1,4 @@
-/** The turn of the scenarios for databases. Their time is added to the time limit, which the failovers or the drawn faults fill. */
+/** The round of the scenarios for databases. Their time is added to the time limit, which the failovers or the drawn faults fill. */
 import type { Script } from '../../core/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
 

@@ -24,7 +24,7 @@ export class LoadExtension {
     const { view, run } = runner;
     yield* sleep(runner.endMs - view.nowMs());
     if (view.agenda.groups.includes('database') && !view.hasFailovers) yield* onlyWhile(() => this.#wantsFault(), this.#afterDrawnFaults());
-    for (const each of runner.cases.filter(hasTurnHere)) {
+    for (const each of runner.cases.filter(runsOnceHere)) {
       yield* this.postponedBy(onlyWhile(() => this.#wantsFault(), this.#onceAtEachPlace(each)));
     }
     if (!view.pursuesGoals) return;
@@ -104,7 +104,7 @@ export class LoadExtension {
 }
 
 /** The failovers and the scenarios for databases have their rounds, and one of ours that declares a goal says there how often to attempt it. */
-function hasTurnHere({ registration, scenario }: ScenarioCase): boolean {
+function runsOnceHere({ registration, scenario }: ScenarioCase): boolean {
   return (
     registration === undefined || (registration.group !== 'failover' && registration.group !== 'database' && scenario.goal === undefined)
   );

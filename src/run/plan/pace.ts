@@ -12,7 +12,7 @@ const DEFAULT_REST_MS: Ms = 2000;
 
 /**
  * Lengthens the interval and the duration that the user has not set, as far as each named fault
- * still gets its turn. Scenarios and systems with services pace themselves.
+ * is still injected once. Scenarios and systems with services pace themselves.
  */
 export function pacedByTiming(entry: SuiteEntry, system: ResolvedSystem, config: JsonObject, timeLimitMs: Ms): SuiteEntry {
   const { nemesis, open = [] } = entry;
@@ -25,8 +25,8 @@ export function pacedByTiming(entry: SuiteEntry, system: ResolvedSystem, config:
   const isDurationOpen = open.includes('duration') || open.includes('pace');
   if (failoverMs <= (isDurationOpen ? nemesis.durationMs : DEFAULT_REST_MS)) return entry;
 
-  const turnMs = (FAULTS_SHARE_OF_LOAD * timeLimitMs) / nemesis.randomFaults.length;
-  const intervalMaxMs = isIntervalOpen ? turnMs : Math.min(turnMs, nemesis.intervalMs);
+  const msPerFault = (FAULTS_SHARE_OF_LOAD * timeLimitMs) / nemesis.randomFaults.length;
+  const intervalMaxMs = isIntervalOpen ? msPerFault : Math.min(msPerFault, nemesis.intervalMs);
   const fittingMs = Math.min(DURATION_FAILOVERS * failoverMs, DURATION_SHARE_OF_INTERVAL_MAX * intervalMaxMs);
   // Longer faults would only be fewer, and still cause no failover.
   if (fittingMs <= shortestFailoverMs) return entry;

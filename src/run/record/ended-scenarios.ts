@@ -42,7 +42,7 @@ export class EndedScenarios {
   }
 
   /**
-   * Each scenario once, as it stood after its first turn. One that was not triggered is left to the verdict, because it may still be. After
+   * Each scenario once, as it stood when it first ended. One that was not triggered is left to the verdict, because it may still be. After
    * a finding the list stays as it is: only the verdict can date that.
    */
   list(hasFinding: boolean): readonly PlayedScenario[] {
