@@ -18,7 +18,7 @@ const invalidModules: readonly (readonly [what: string, text: string, code: stri
   ['cannot be read', 'export default {\n  name: {{\n};', 'system-module-broken', 'wrong0.mjs:2\n'],
   ['throws', "throw new Error('no licence')", 'system-module-broken', 'Error: no licence'],
   ['imports a missing file', "import './nothing.mjs';", 'system-module-broken', 'nothing.mjs'],
-  ['imports faultline, which is not installed', "import 'faultline/system';", 'system-module-broken', 'npm i -D ./faultline-0.4.0.tgz'],
+  ['imports faultline, which is not installed', "import 'faultline/system';", 'system-module-broken', 'npm i -D ./faultline-0.5.0.tgz'],
   ['has no default export', `export const system = ${system}; export const b = 1;`, 'system-module-invalid', 'exports only b, system'],
   ['exports nothing', '', 'system-module-invalid', 'the module exports nothing'],
   ['exports something else', 'export default () => {};', 'system-module-invalid', 'its default export is no system:\n  expected an object'],
