@@ -57,7 +57,7 @@ class LongestFirst extends BaseSequencer {
 /** First the files that start each adapter, then those that need third-party programs, then those that run whole commands, then the rest. */
 function rankOf(path: string): number {
   if (path.includes('/test/e2e/adapters/')) return -1;
-  if (/\/test-(programs|browser)\.ts'/.test(readFileSync(path, 'utf8'))) return 0;
+  if (/support\/(programs|browser)\.ts'/.test(readFileSync(path, 'utf8'))) return 0;
   return /\/(test\/e2e|nodes\/adapters|bench)\//.test(path) ? 1 : 2;
 }
 
@@ -75,7 +75,7 @@ export default defineConfig({
     experimental: { fsModuleCache: true },
     // A worker keeps the modules that it has loaded: loading them anew for each file costs a minute. So no test may leave anything changed in one.
     isolate: false,
-    setupFiles: ['src/test-setup.ts'],
+    setupFiles: ['test/support/setup.ts'],
     exclude: ['**/node_modules/**', '**/dist/**'],
     projects: [...projects, { extends: true, test: sample }],
   },

@@ -5,8 +5,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Reporter, SerializedError, TestModule, TestRunEndReason } from 'vitest/node';
-import type { ListedFolder } from '../src/test-resources.ts';
-import { LEAK } from '../src/test-wait.ts';
+import type { ListedFolder } from '../test/support/resources.ts';
+import { LEAK } from '../test/support/wait.ts';
 import { copyRuns, hasUnexpectedViolation, isBroken, startTimeOf } from './kept-runs.ts';
 
 export interface TestResults {

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFil
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { makeFolder } from '../src/test-resources.ts';
+import { makeFolder } from '../test/support/resources.ts';
 import { runStage, type StageResult } from './stage.ts';
 
 const repository = fileURLToPath(new URL('..', import.meta.url));
@@ -13,8 +13,8 @@ afterAll(folder.remove);
 const prelude = `
   import fs from 'node:fs';
   import { afterAll, beforeAll, expect, it } from 'vitest';
-  import { makeFolder } from ${JSON.stringify(join(repository, 'src/test-resources.ts'))};
-  import { LEAK } from ${JSON.stringify(join(repository, 'src/test-wait.ts'))};
+  import { makeFolder } from ${JSON.stringify(join(repository, 'test/support/resources.ts'))};
+  import { LEAK } from ${JSON.stringify(join(repository, 'test/support/wait.ts'))};
   const folder = makeFolder();
   afterAll(folder.remove);
   const attempts = expect.getState().testPath + '.attempts';

@@ -14,7 +14,6 @@ import { parseArgs } from 'node:util';
 import { LEASE_MS } from '../src/cluster/attached/host/index.ts';
 import type { RunVerdict } from '../src/core/index.ts';
 import { summarize } from '../src/run/index.ts';
-import { until } from '../src/test-wait.ts';
 import {
   addForeignState,
   askEtcd,
@@ -27,8 +26,9 @@ import {
   raftProgram,
   startLongFault,
   writeAttachFile,
-} from '../test/e2e/attach/test-attached-lab.ts';
-import { etcdProgram, type Lab, type LabSettings, startLab, type Transport } from '../test/e2e/support/test-lab.ts';
+} from '../test/e2e/attach/support/attached-lab.ts';
+import { etcdProgram, type Lab, type LabSettings, startLab, type Transport } from '../test/e2e/support/lab.ts';
+import { until } from '../test/support/wait.ts';
 
 const CAUGHT_SHARE_MIN = 0.8;
 

@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Draw, drawsOf } from '../checkers/transactions/test-histories.ts';
+import { type Draw, drawsOf } from '../checkers/transactions/test-support/histories.ts';
 import { measure, megabytes, program, registerHistory } from './checker-transactions.mjs';
 
 const CLIENTS = 10;

@@ -9,7 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { tsImport } from 'tsx/esm/api';
 
-const { buildImage, programLayer } = await tsImport('../src/images/test-images.ts', import.meta.url);
+const { buildImage, programLayer } = await tsImport('../src/images/test-support/images.ts', import.meta.url);
 const rounds = Number(argv.rounds ?? 9);
 const program = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'faultline-images-'));

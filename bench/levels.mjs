@@ -17,7 +17,7 @@ import { subjectWithoutPlans } from '../dist/src/cli/options/subject.js';
 import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../dist/src/run/plan/expand.js';
 import { simulateRun } from '../dist/src/run/simulated-run.js';
 
-const { statuses, storageTrace, withoutKinds } = await tsImport('../checkers/raft-safety/test-lower-levels.ts', import.meta.url);
+const { statuses, storageTrace, withoutKinds } = await tsImport('../checkers/raft-safety/test-support/lower-levels.ts', import.meta.url);
 
 const POLL_INTERVAL_MS = 200;
 const DIRECTED_SEEDS = 10;

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { benchmarks } from './benchmarks.ts';
-import { root } from './test-tiny-runs.ts';
+import { root } from './test-support/tiny-runs.ts';
 
 function bench(...args: string[]): SpawnSyncReturns<string> {
   return spawnSync('npm', ['run', '--silent', 'bench', '--', ...args], { cwd: root, encoding: 'utf8' });

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 
 const tracked = execFileSync('git', ['ls-files', 'src', 'nodes', 'workloads', 'checkers'], { encoding: 'utf8' }).trimEnd().split('\n');
 const files = tracked.filter(
-  (file) => /\.(?:tsx?|css|mjs)$/.test(file) && !/(?:\.test\.ts|\/test-[^/]*|\/fixtures\/.*|\/fuzz\/.*|\/conformance\/.*)$/.test(file),
+  (file) => /\.(?:tsx?|css|mjs)$/.test(file) && !/(?:\.test\.ts|\/test-support\/.*|\/fuzz\/.*|\/conformance\/.*)$/.test(file),
 );
 const modules = new Map();
 for (const file of files) {

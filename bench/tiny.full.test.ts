@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { benchmarks } from './benchmarks.ts';
-import { expectFigures, otherRuns, root, runsWithClusters } from './test-tiny-runs.ts';
+import { expectFigures, otherRuns, root, runsWithClusters } from './test-support/tiny-runs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-tiny-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,8 +1,8 @@
 import { afterAll, it } from 'vitest';
-import { hasProgram } from '../nodes/test-programs.ts';
-import { makeFolder } from '../src/test-resources.ts';
-import { hasLab } from '../test/e2e/support/test-lab.ts';
-import { expectFigures, runsWithClusters } from './test-tiny-runs.ts';
+import { hasProgram } from '../nodes/test-support/programs.ts';
+import { hasLab } from '../test/e2e/support/lab.ts';
+import { makeFolder } from '../test/support/resources.ts';
+import { expectFigures, runsWithClusters } from './test-support/tiny-runs.ts';
 
 const { path: folder, remove } = makeFolder('faultline-tiny-');
 afterAll(remove);

@@ -7,8 +7,8 @@ import { models } from 'porcupine-wasm';
 import { afterAll, expect, it } from 'vitest';
 import { FaultlineError } from '../src/core/index.ts';
 import { checkHistoryFile, type HistoryFileOptions } from './index.ts';
-import { runCommand } from './porcupine-wasm/src/testing/run-command.ts';
-import { type Event, sampleOf } from './test-examples.ts';
+import { runCommand } from './porcupine-wasm/src/test-support/run-command.ts';
+import { type Event, sampleOf } from './test-support/examples.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-both-'));
 afterAll(() => rmSync(folder, { recursive: true }));

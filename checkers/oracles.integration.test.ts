@@ -1,7 +1,16 @@
 /** Each checker gives the verdict of its brute-force oracle. FAULTLINE_ROUNDS sets the number of histories. */
 import { expect, it } from 'vitest';
 import { checkRecords } from './index.ts';
-import { bankExample, counterExample, Dice, type Example, kafkaExample, queueExample, setExample, watchExample } from './test-oracles.ts';
+import {
+  bankExample,
+  counterExample,
+  Dice,
+  type Example,
+  kafkaExample,
+  queueExample,
+  setExample,
+  watchExample,
+} from './test-support/oracles.ts';
 
 const rounds = Number(process.env['FAULTLINE_ROUNDS'] ?? 2000);
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { FaultlineError, isJsonObject, type OperationsEvidence, type TransactionsEvidence } from '../src/core/index.ts';
 import { eventualModels } from './eventual/index.ts';
 import { checkRecords, fileModelNames, type HistoryCheck } from './index.ts';
-import { type Event, type Sample, sampleOf } from './test-examples.ts';
+import { type Event, type Sample, sampleOf } from './test-support/examples.ts';
 
 const rounds = Number(process.env['FAULTLINE_ROUNDS'] ?? 150);
 

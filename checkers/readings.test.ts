@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { readingLines } from '../src/core/index.ts';
 import { checkHistoryFile, checkRecords, fileModelNames, type HistoryFileOptions } from './index.ts';
-import { type Event, sampleOf } from './test-examples.ts';
-import { releasedInputs } from './test-released-inputs.ts';
+import { type Event, sampleOf } from './test-support/examples.ts';
+import { releasedInputs } from './test-support/released-inputs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-readings-'));
 afterAll(() => rmSync(folder, { recursive: true }));

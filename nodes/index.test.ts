@@ -1,6 +1,6 @@
 /** One simulated run of each of our protocols. Their searches over many seeds are in the full tier. */
 import { expect, it } from 'vitest';
-import { explore } from '../src/campaign/explore/test-entry.ts';
+import { explore } from '../src/campaign/test-support/entry.ts';
 
 it.each(['bully', 'failure-detector', 'logical-clocks', 'pbft', 'primary-backup', 'ricart-agrawala', 'two-phase-commit'])(
   '%s passes a simulated run with faults',

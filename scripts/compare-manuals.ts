@@ -50,7 +50,7 @@ function wordsIn(text: string): Set<string> {
 
 /** The words in strings, and the names of properties. */
 function wordsOfProduct(): Set<string> {
-  const paths = trackedFiles('src/*.ts', 'nodes/*.ts', 'workloads/*.ts', 'checkers/*.ts', ':!*.test.ts', ':!*/test-*');
+  const paths = trackedFiles('src/*.ts', 'nodes/*.ts', 'workloads/*.ts', 'checkers/*.ts', ':!*.test.ts', ':!*/test-support/*');
   const stringOrProperty = /(?<!from )'(?:[^'\\\n]|\\.)*'|`[^`]*`|\w+(?=\??:)|(?<=\.)\w+\b(?!\()/g;
   const sources = paths.map((path) => read(path).replace(/\/\*\*[\s\S]*?\*\//g, ''));
   return wordsIn(sources.flatMap((source) => source.match(stringOrProperty) ?? []).join(' '));

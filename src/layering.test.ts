@@ -188,6 +188,30 @@ describe('the layers of the architecture', () => {
   });
 });
 
+describe('the files that only support tests', () => {
+  it('are imported by no source file', () => {
+    const forbidden = tops
+      .flatMap(allSources)
+      .flatMap(importsOf)
+      .filter(({ target }) => isTestSupport(target));
+    expect(forbidden.map(({ file, target }) => `${file} -> ${target}`)).toEqual([]);
+  });
+
+  it('are marked by their folder, and not by a name like test-*.ts', () => {
+    const paths = [...tops, 'bench', 'scripts', 'test/e2e', 'test/runs', 'test/support'].flatMap(pathsIn);
+    expect(paths.filter((path) => /\/test-[^/]*\.ts$/.test(path))).toEqual([]);
+  });
+
+  it('stand in one folder for each module, and in none at the top of src', () => {
+    const folders = tops.flatMap(pathsIn).filter((path) => path.endsWith('/test-support'));
+    const modules = folders.map((folder) => dirname(folder).replace('nodes/adapters/', 'nodes/'));
+    const isModule = (folder: string): boolean => folder !== 'src' && moduleOf(`${folder}/index.ts`) === folder;
+    expect(modules.length).toBeGreaterThan(20);
+    // The package porcupine-wasm has its code in a folder `src` of its own.
+    expect(modules.filter((folder) => !isModule(folder))).toEqual(['checkers/porcupine-wasm/src']);
+  });
+});
+
 function isAllowed(from: string, to: string): boolean {
   const anyOfItsKind = (module: string) => module.replace(/^(nodes|checkers)\/[^/ ]+/, '$1/*');
   const known = mayImport[from];
@@ -203,9 +227,16 @@ function sources(folder: string): string[] {
 }
 
 function allSources(folder: string): string[] {
+  return pathsIn(folder).filter((name) => /\.tsx?$/.test(name) && !/\.(test|d)\.tsx?$/.test(name) && !isTestSupport(name));
+}
+
+function isTestSupport(path: string): boolean {
+  return path.includes('/test-support/') || path.startsWith('test/');
+}
+
+function pathsIn(folder: string): string[] {
   return readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .map((name) => join(folder, name))
-    .filter((name) => /\.tsx?$/.test(name) && !/\.(test|d)\.tsx?$|\/test-/.test(name))
     .filter((name) => !name.includes('node_modules') && !name.includes('/dist/'));
 }
 

@@ -65,7 +65,7 @@ it('the harness names no protocol, and none of its events, messages or settings'
   expect([...words]).toEqual(expect.arrayContaining(['raft', 'term', 'pre-vote', 'heartbeatMs', 'primary-backup']));
   // The state machine is a part of nodes, not of the harness.
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
-    (file) => /\.tsx?$/.test(file) && !/\.test\.|\/test-|^\/state-machine\//.test(`/${file}`),
+    (file) => /\.tsx?$/.test(file) && !/\.test\.|\/test-support\/|^\/state-machine\//.test(`/${file}`),
   );
   expect(files.length).toBeGreaterThan(200);
   expect(files.flatMap((file) => textsIn(file).flatMap((text) => (words.has(text) ? [`${file}: '${text}'`] : [])))).toEqual([]);

@@ -12,7 +12,7 @@ const syntaxChecks = new Map([
 ]);
 const scripts = ['src', 'nodes']
   .flatMap((top) => readdirSync(join(root, top), { recursive: true, encoding: 'utf8' }).map((path) => join(top, path)))
-  .filter((path) => !/\/(?:fixtures\/|test-)/.test(path))
+  .filter((path) => !path.includes('/test-support/'))
   .flatMap((path) => {
     const check = syntaxChecks.get(extname(path));
     return check === undefined ? [] : [{ path, ...check }];

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../../src/test-resources.ts';
+import { makeFolder } from '../../test/support/resources.ts';
 import { bugs, isUnfixedBug } from './bugs.ts';
 import { readViolations, shows } from './symptoms.ts';
 

@@ -1,9 +1,9 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { type CheckerResult, defined, type HistoryEvent, type Plan } from '../../src/core/index.ts';
 import { SpilledSequence } from '../../src/store/index.ts';
-import { makeFolder } from '../../src/test-resources.ts';
+import { makeFolder } from '../../test/support/resources.ts';
 import { eventualCheckers } from './checkers.ts';
-import { simulatedHistory } from './test-stores.ts';
+import { simulatedHistory } from './test-support/stores.ts';
 
 const IN_MEMORY_MAX = 8;
 const seeds = [1, 2, 3];

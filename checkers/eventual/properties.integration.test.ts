@@ -4,8 +4,8 @@ import type { CheckContext, HistoryEvent, OperationsEvidence, QueuePromises } fr
 import { eventualCheckers } from './checkers.ts';
 import { COUNTED_MAX } from './model.ts';
 import { includesSum, subsetSums } from './subset-sums.ts';
-import { checkOperations } from './test-records.ts';
-import { drawOf, simulatedHistory } from './test-stores.ts';
+import { checkOperations } from './test-support/records.ts';
+import { drawOf, simulatedHistory } from './test-support/stores.ts';
 
 const seeds = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 

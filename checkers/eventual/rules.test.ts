@@ -1,6 +1,6 @@
 /** Short histories at the edges of the rules. */
 import { describe, expect, it } from 'vitest';
-import { checkOperations } from './test-records.ts';
+import { checkOperations } from './test-support/records.ts';
 
 type Call = readonly [f: string, argument: unknown, answer?: unknown, more?: { type?: string; [field: string]: unknown }];
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { defined, type HistoryEvent, type InvariantPlan, type Json, type Plan } from '../../src/core/index.ts';
 import { SpilledSequence } from '../../src/store/index.ts';
-import { makeFolder } from '../../src/test-resources.ts';
+import { makeFolder } from '../../test/support/resources.ts';
 import { invariants } from './index.ts';
 
 const once: InvariantPlan = { name: 'paid once', f: 'q', kind: 'once', action: 'pay', withinMs: 1000 };

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { HistoryEvent } from '../../src/core/index.ts';
 import { ReadingLog } from '../recorded/index.ts';
 import { checkColumns, modelNamed, objectChecker } from './check-history.ts';
-import { recordAsyncStore } from './test-async-store.ts';
+import { recordAsyncStore } from './test-support/async-store.ts';
 
 /** The result of one file as columns and as events. */
 function both(events: readonly object[], model: string): [long: unknown, other: unknown] {

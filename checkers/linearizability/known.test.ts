@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { HistoryEvent } from '../../src/core/index.ts';
-import { raftSmokePlan } from '../../src/run/plan/test-plan.ts';
+import { raftSmokePlan } from '../../src/run/test-support/plan.ts';
 import { linearizability } from './checker.ts';
 
 it('keeps a finding for a rare anomaly among many keys with a known one', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type ClientEvent, isJsonObject } from '../../src/core/index.ts';
 import { checkHistory } from './index.ts';
-import { recordAsyncStore } from './test-async-store.ts';
+import { recordAsyncStore } from './test-support/async-store.ts';
 
 /** The write that the finding reports as lost, and the one that excludes it, as the indexes of their first events. */
 function reportedLoss(events: readonly ClientEvent[]): number[] | undefined {

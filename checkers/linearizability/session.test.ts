@@ -2,7 +2,7 @@ import { check, kv } from 'porcupine-wasm';
 import { describe, expect, test } from 'vitest';
 import type { CheckContext, ClientEvent, Plan } from '../../src/core/index.ts';
 import { LinearizabilitySession } from './session.ts';
-import { recordAsyncStore } from './test-async-store.ts';
+import { recordAsyncStore } from './test-support/async-store.ts';
 
 const plan = { world: 'simulated', limits: { checkerBudgetMs: 10_000, checkerMemoryBytes: 2 ** 28 } } as Plan;
 const context: CheckContext = { plan, model: 'kv', traced: false, found: () => {} };

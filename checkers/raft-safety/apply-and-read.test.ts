@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { TraceItem } from '../../src/core/index.ts';
-import { Scenario } from './test-scenario.ts';
-import { checkTrace, clusterWithLeader, expectBroken, leaderWithOldEntry, type Trio, write } from './test-scenario-cluster.ts';
+import { Scenario } from './test-support/scenario.ts';
+import { checkTrace, clusterWithLeader, expectBroken, leaderWithOldEntry, type Trio, write } from './test-support/scenario-cluster.ts';
 
 describe('applied entries, answers and reads', () => {
   it('reports a node that applies an uncommitted entry, or leaves one out', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkTrace, clusterWithLeader, expectBroken, leaderWithOldEntry, write } from './test-scenario-cluster.ts';
+import { checkTrace, clusterWithLeader, expectBroken, leaderWithOldEntry, write } from './test-support/scenario-cluster.ts';
 
 describe('commits', () => {
   it('reports a leader that commits an entry of an earlier term by counting (Figure 8)', () => {

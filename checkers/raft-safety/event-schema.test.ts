@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import type { Json, TraceEvent } from '../../src/core/index.ts';
 import { fullKinds } from './declaration.ts';
 import { problemIn, traceJsonSchema } from './event-schema.ts';
-import { modelTrace } from './test-model-cluster.ts';
-import { correctRules } from './test-model-rules.ts';
+import { modelTrace } from './test-support/model-cluster.ts';
+import { correctRules } from './test-support/model-rules.ts';
 import { readEvent } from './trace.ts';
 
 it('docs/raft-trace.schema.json is generated from the validator (FAULTLINE_WRITE_SCHEMA=1 writes it)', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { TraceItem } from '../../src/core/index.ts';
-import { checkTrace, clusterWithLeader, write } from './test-scenario-cluster.ts';
+import { checkTrace, clusterWithLeader, write } from './test-support/scenario-cluster.ts';
 
 describe('a trace with missing events', () => {
   const cases: readonly (readonly [string, (items: TraceItem[]) => TraceItem[]])[] = [

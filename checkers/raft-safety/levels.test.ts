@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { CheckContext, CheckerResult, JsonObject, NodeObservation, TraceItem } from '../../src/core/index.ts';
 import { fullKinds, storageKinds } from './declaration.ts';
 import { raftSafety } from './index.ts';
-import { statuses, storageTrace, withoutKinds } from './test-lower-levels.ts';
-import { modelTrace } from './test-model-cluster.ts';
-import { correctRules } from './test-model-rules.ts';
-import { clusterWithLeader, write } from './test-scenario-cluster.ts';
+import { statuses, storageTrace, withoutKinds } from './test-support/lower-levels.ts';
+import { modelTrace } from './test-support/model-cluster.ts';
+import { correctRules } from './test-support/model-rules.ts';
+import { clusterWithLeader, write } from './test-support/scenario-cluster.ts';
 
 function open(traceContains: readonly string[], faults: readonly string[] = [], traced = true, phases = {}, world = 'local') {
   const system = { nodes: ['n1', 'n2', 'n3'] };

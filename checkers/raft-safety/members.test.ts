@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../src/core/index.ts';
-import type { Scenario, ScenarioNode } from './test-scenario.ts';
-import { checkTrace, clusterWithLeader, expectBroken, type Trio, write } from './test-scenario-cluster.ts';
+import type { Scenario, ScenarioNode } from './test-support/scenario.ts';
+import { checkTrace, clusterWithLeader, expectBroken, type Trio, write } from './test-support/scenario-cluster.ts';
 
 const all = ['n1', 'n2', 'n3'];
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckContext, Finding } from '../../src/core/index.ts';
 import { raftSafety } from './index.ts';
-import { entry } from './test-scenario.ts';
-import { checkTrace, clusterWithLeader, expectBroken, type Trio, write } from './test-scenario-cluster.ts';
+import { entry } from './test-support/scenario.ts';
+import { checkTrace, clusterWithLeader, expectBroken, type Trio, write } from './test-support/scenario-cluster.ts';
 
 /** n2 wins term 2 with the vote of n3. */
 function n2Takes([, n2, n3]: Trio): void {

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { TraceItem } from '../../src/core/index.ts';
 import type { RuleName } from './rule-names.ts';
-import { modelTrace } from './test-model-cluster.ts';
-import { correctRules, type ModelRules } from './test-model-rules.ts';
-import { checkTrace } from './test-scenario-cluster.ts';
+import { modelTrace } from './test-support/model-cluster.ts';
+import { correctRules, type ModelRules } from './test-support/model-rules.ts';
+import { checkTrace } from './test-support/scenario-cluster.ts';
 
 const STEPS = 400;
 const CORRECT_RUNS = 2000;

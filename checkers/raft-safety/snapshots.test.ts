@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { TraceItem } from '../../src/core/index.ts';
-import type { Scenario, ScenarioNode } from './test-scenario.ts';
-import { checkTrace, clusterWithLeader, expectBroken, type Trio, write } from './test-scenario-cluster.ts';
+import type { Scenario, ScenarioNode } from './test-support/scenario.ts';
+import { checkTrace, clusterWithLeader, expectBroken, type Trio, write } from './test-support/scenario-cluster.ts';
 
 /** n1 and n2 committed four entries and n1 made a snapshot of them; n3 has only the first. */
 function clusterWithSnapshot(): { scenario: Scenario; trio: Trio } {

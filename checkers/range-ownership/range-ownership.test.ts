@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { JsonObject, Plan, TraceItem } from '../../src/core/index.ts';
-import { simulatedPlan } from '../../src/run/test-simulated.ts';
+import { simulatedPlan } from '../../src/run/test-support/simulated.ts';
 import { rangeOwnership } from './index.ts';
 
 type Line = readonly [at: number, group: string, event: string, fields: JsonObject];

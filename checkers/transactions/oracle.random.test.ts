@@ -1,7 +1,7 @@
 /** `FAULTLINE_ORACLE_HISTORIES=100000 npx vitest run checkers/transactions/oracle.random.test.ts` compares more histories of each model. */
 import { expect, it } from 'vitest';
 import { consistencyLevels } from '../../src/core/index.ts';
-import { compareWithOracle } from './test-histories.ts';
+import { compareWithOracle } from './test-support/histories.ts';
 
 const FULL_COUNT = 2000;
 const count = Number(process.env['FAULTLINE_ORACLE_HISTORIES'] ?? FULL_COUNT * Number(process.env['FUZZ_ROUNDS'] ?? 1));

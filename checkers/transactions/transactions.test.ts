@@ -3,7 +3,7 @@ import { type Checker, consistencyLevels, type HistoryEvent, type Plan, parseCon
 import { conclude, infer } from './check.ts';
 import { bank, listAppend, rwRegister } from './index.ts';
 import { checkTransactions, implies, type TransactionEvent, type TransactionOptions } from './library.ts';
-import { drawsOf, eventsOf, randomHistory, stored } from './test-histories.ts';
+import { drawsOf, eventsOf, randomHistory, stored } from './test-support/histories.ts';
 
 /** Transactions like `x+1 y=2 z?1,2`: append, write, read. Each runs alone, in a client of its own unless it begins with `0:`. */
 function serial(model: string, ...transactions: string[]): TransactionEvent[] {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { explore, foundIn } from '../../src/campaign/explore/test-entry.ts';
+import { explore, foundIn } from '../../src/campaign/test-support/entry.ts';
 import { plantedBugs } from './rules.ts';
 
 const system = 'logical-clocks';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { explore } from '../../src/campaign/explore/test-entry.ts';
+import { explore } from '../../src/campaign/test-support/entry.ts';
 import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
 import { plantedBugs } from './rules.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from '../../src/campaign/explore/index.ts';
-import { testEntry } from '../../src/campaign/explore/test-entry.ts';
+import { testEntry } from '../../src/campaign/test-support/entry.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
 import { plantedBugs } from './bugs.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Plan, System } from '../../src/core/index.ts';
-import { runPlan, simulatedPlan } from '../../src/run/test-simulated.ts';
-import { flat, resolved } from '../../src/system/test-resolve.ts';
+import { runPlan, simulatedPlan } from '../../src/run/test-support/simulated.ts';
+import { flat, resolved } from '../../src/system/test-support/resolve.ts';
 
 describe('a node that needs longer for a snapshot than the bound of convergence', () => {
   const plan: Plan = {

@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Json, Response } from '../../src/core/index.ts';
-import { type CliResult, runCli, runCliWith } from '../../test/e2e/support/test-cli.ts';
-import { TestWorld } from './test-world.ts';
+import { type CliResult, runCli, runCliWith } from '../../test/e2e/support/cli.ts';
+import { TestWorld } from './test-support/world.ts';
 
 /** Simulated nodes, each behind an HTTP server. Each request first lets them agree. */
 const world = new TestWorld({ seed: 1, nodes: 3 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from '../../src/campaign/explore/draw-plan.ts';
-import { testEntry } from '../../src/campaign/explore/test-entry.ts';
+import { testEntry } from '../../src/campaign/test-support/entry.ts';
 import type { FaultRequest, FaultStep, Request } from '../../src/core/index.ts';
 import { createServiceFault } from '../../src/nemesis/service-fault.ts';
-import { nodes as five, play } from '../../src/nemesis/test-play.ts';
-import { createTestWorld } from '../../src/nemesis/test-world.ts';
+import { nodes as five, play } from '../../src/nemesis/test-support/play.ts';
+import { createTestWorld } from '../../src/nemesis/test-support/world.ts';
 import { expandEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
 import { raftFaults } from './faults.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from '../../src/campaign/explore/index.ts';
-import { testEntry } from '../../src/campaign/explore/test-entry.ts';
+import { testEntry } from '../../src/campaign/test-support/entry.ts';
 import { directedEntry, expandEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
-import { TestWorld } from './test-world.ts';
+import { TestWorld } from './test-support/world.ts';
 
 /** Runs clusters whose leader answers reads on its lease, under these kinds of faults, up to the first violation. */
 function explore(seeds: number, randomFaults: readonly string[]) {

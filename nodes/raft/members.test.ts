@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Json, LeaderRequest, Response } from '../../src/core/index.ts';
 import { raftFaults } from './faults.ts';
-import { TestWorld } from './test-world.ts';
+import { TestWorld } from './test-support/world.ts';
 
 function call(world: TestWorld, node: string, method: string, path: string, body?: Json): Response | undefined {
   let answer: Response | undefined;

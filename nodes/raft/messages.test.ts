@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { anyCharacter } from '../../src/core/test-characters.ts';
+import { anyCharacter } from '../../src/core/test-support/characters.ts';
 import { type Json, stampMessage } from '../../src/runtime/index.ts';
 import type { Command } from '../../src/state-machine/index.ts';
 import type { Message } from './messages.ts';
 import { messageCodec } from './messages.ts';
-import { TestWorld } from './test-world.ts';
+import { TestWorld } from './test-support/world.ts';
 
 const append: Message = {
   type: 'append',

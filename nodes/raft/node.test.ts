@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { checkTrace } from '../../checkers/raft-safety/test-scenario-cluster.ts';
+import { checkTrace } from '../../checkers/raft-safety/test-support/scenario-cluster.ts';
 import { drawInteger, drawItem, drawUnit, type Json, type Response, type TraceEvent } from '../../src/core/index.ts';
 import { stampMessage } from '../../src/runtime/index.ts';
 import type { StateMachine } from '../../src/state-machine/index.ts';
@@ -8,7 +8,7 @@ import { raftNodeRules } from './bugs.ts';
 import type { Members } from './members.ts';
 import { type Message, messageCodec } from './messages.ts';
 import { correctRules, type Rules } from './rules.ts';
-import { TestWorld } from './test-world.ts';
+import { TestWorld } from './test-support/world.ts';
 
 function elect(world: TestWorld): string {
   world.startAll();

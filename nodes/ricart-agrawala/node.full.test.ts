@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { explore, foundIn } from '../../src/campaign/explore/test-entry.ts';
+import { explore, foundIn } from '../../src/campaign/test-support/entry.ts';
 import { isClientEvent } from '../../src/core/index.ts';
 import { directedEntry, expandEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';

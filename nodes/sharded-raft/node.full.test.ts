@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { makeFolder, runCli } from '../../test/e2e/support/test-cli.ts';
+import { makeFolder, runCli } from '../../test/e2e/support/cli.ts';
 
 const program = fileURLToPath(new URL('../../dist/nodes/sharded-raft/main.js', import.meta.url));
 const timeout = { timeout: 60_000, interval: 100 };

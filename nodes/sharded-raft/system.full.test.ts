@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { drawPlan } from '../../src/campaign/explore/index.ts';
-import { explore, foundIn, testEntry } from '../../src/campaign/explore/test-entry.ts';
+import { explore, foundIn, testEntry } from '../../src/campaign/test-support/entry.ts';
 import { type Plan, type RunVerdict, randomFaultsWith } from '../../src/core/index.ts';
 import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { recheckRun } from '../../src/run/recheck-run.ts';

@@ -4,12 +4,12 @@ import { dirname, join } from 'node:path';
 import { transformSync } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { makeFolder } from '../../src/test-resources.ts';
+import { makeFolder } from '../../test/support/resources.ts';
 import { commandLine, programs, type Recording } from './command.ts';
 import { compareCommands } from './compare.ts';
 import { prepareRecorder, readCommands } from './record.ts';
 import { SOURCE_VARIABLE } from './recorder.ts';
-import { type Build, repository, withRecorder } from './release.ts';
+import { type Build, repository, setupFileOf, withRecorder } from './release.ts';
 import { readSample, writeSample } from './sample.ts';
 import { compareTypes, typedExamplesOf } from './typed-examples.ts';
 
@@ -171,4 +171,11 @@ describe('typed examples', () => {
 it("the recorder fits today's source, which becomes the next release", () => {
   expect(withRecorder((path) => readFileSync(join(repository, path), 'utf8'))).toHaveLength(2);
   expect(() => withRecorder(() => '')).toThrow('exports no function runCommandLine');
+});
+
+it("the set-up of the tests is found in today's source, and in that of an earlier release", () => {
+  expect(setupFileOf(repository)).toBe(join(repository, 'test/support/setup.ts'));
+  write(at('earlier/src/test-setup.ts'), '');
+  expect(setupFileOf(at('earlier'))).toBe(at('earlier/src/test-setup.ts'));
+  expect(() => setupFileOf(at('empty'))).toThrow('its tests cannot be recorded');
 });

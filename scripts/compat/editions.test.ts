@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { newestEdition } from '../../src/core/index.ts';
-import { makeFolder } from '../../src/test-resources.ts';
+import { makeFolder } from '../../test/support/resources.ts';
 import { placeholder, programs, type RecordedCommand } from './command.ts';
 import { compareCommands } from './compare.ts';
 import { newestEditionOf, takesNewestEdition } from './editions.ts';

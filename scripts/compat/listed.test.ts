@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../../src/test-resources.ts';
+import { makeFolder } from '../../test/support/resources.ts';
 import type { Command } from './command.ts';
 import type { ChangedExitCode } from './compare.ts';
 import { type Difference, readEntries } from './listed.ts';

@@ -45,7 +45,7 @@ export async function buildRelease(ref: string): Promise<Release> {
   mkdirSync(checkout, { recursive: true });
   await execa('git', ['archive', commit], { cwd: repository }).pipe('tar', ['-x', '-C', checkout]);
   for (const [path, text] of withRecorder((path) => readFileSync(join(checkout, path), 'utf8'))) writeFileSync(join(checkout, path), text);
-  appendFileSync(join(checkout, 'src/test-setup.ts'), namesEachTest);
+  appendFileSync(setupFileOf(checkout), namesEachTest);
   await execa('npm', ['ci', '--ignore-scripts', '--include=dev', '--prefer-offline', '--no-audit', '--no-fund'], { cwd: checkout });
   await execa('npm', ['run', 'build'], { cwd: checkout });
   writeFileSync(builtMark, '');
@@ -87,6 +87,15 @@ import * as vitestForRecorder from 'vitest';
 vitestForRecorder.beforeAll(({}, file) => void (process.env.${SOURCE_VARIABLE} = file.name));
 vitestForRecorder.beforeEach(({ task }) => void (process.env.${SOURCE_VARIABLE} = task.file.name + ' > ' + task.name));
 `;
+
+/** Where a release has the file that Vitest evaluates before each test file. Releases up to 0.4 have it in `src`. */
+const setupFiles = ['test/support/setup.ts', 'src/test-setup.ts'];
+
+export function setupFileOf(checkout: string): string {
+  const file = setupFiles.map((path) => join(checkout, path)).find((path) => existsSync(path));
+  if (file === undefined) throw new CompatError(`The release has neither ${setupFiles.join(' nor ')}, so its tests cannot be recorded`);
+  return file;
+}
 
 /** The paths and the new texts of the two programs' files. */
 export function withRecorder(read: (path: string) => string): [path: string, text: string][] {

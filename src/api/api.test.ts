@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
-import { makeFolder } from '../../test/e2e/support/test-cli.ts';
+import { makeFolder } from '../../test/e2e/support/cli.ts';
 import type { RunFlags } from '../cli/options/options.ts';
 import type { RecordedEvent, RunOptions } from './index.ts';
 

@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { latestRun, processesOf, until } from '../../test/e2e/support/test-cli.ts';
-import { makeProject } from '../../test/e2e/support/test-own-project.ts';
-import { LEAK, untilGone } from '../test-wait.ts';
+import { latestRun, processesOf, until } from '../../test/e2e/support/cli.ts';
+import { makeProject } from '../../test/e2e/support/own-project.ts';
+import { LEAK, untilGone } from '../../test/support/wait.ts';
 
 const folder = makeProject();
 afterAll(() => folder.remove());

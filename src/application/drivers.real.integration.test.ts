@@ -9,7 +9,8 @@ import { mariadb, defaultConfig as mariadbConfig, findMariadbProgram as mariadbP
 import { defaultConfig as postgresConfig, findPostgresProgram as postgresProgram } from '../../nodes/adapters/postgres/server.ts';
 import { postgres } from '../../nodes/adapters/postgres/system.ts';
 import { redis } from '../../nodes/adapters/redis/system.ts';
-import { hasProgram } from '../../nodes/test-programs.ts';
+import { hasProgram } from '../../nodes/test-support/programs.ts';
+import { until } from '../../test/support/wait.ts';
 import {
   type ClientContext,
   type NodeLaunch,
@@ -21,7 +22,6 @@ import {
 } from '../core/index.ts';
 import { openListener } from '../network/index.ts';
 import type { CallDefinition } from '../system/index.ts';
-import { until } from '../test-wait.ts';
 import { type Answer, Caller } from './calls.ts';
 import { Query } from './queries.ts';
 import { Cookies } from './requests.ts';

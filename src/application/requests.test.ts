@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { drawUnit } from '../core/index.ts';
 import { CallFailure } from './calls.ts';
 import { Cookies } from './requests.ts';
-import { serveAction } from './test-http.ts';
+import { serveAction } from './test-support/http.ts';
 
 const ok = { type: 'ok' };
 

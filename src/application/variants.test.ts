@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { invariants } from '../../checkers/invariants/index.ts';
 import type { HistoryEvent, Plan } from '../core/index.ts';
-import { serveAction } from './test-http.ts';
+import { serveAction } from './test-support/http.ts';
 
 const ids = Array.from({ length: 60 }, (_, i) => 7001 + i);
 const hasEffect = (id: number): boolean => id % 4 !== 1;

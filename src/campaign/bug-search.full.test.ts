@@ -3,7 +3,7 @@ import type { BugTable } from '../core/index.ts';
 import { builtInSystems } from '../run/plan/systems.ts';
 import { findSlowerBugs } from './bug-search.ts';
 import { searchSeeds, type Trial } from './sim/seed-search.ts';
-import { openBackwardsPool, seedOf, smallEntry } from './sim/test-seeds.ts';
+import { openBackwardsPool, seedOf, smallEntry } from './test-support/seeds.ts';
 import type { SeedPool } from './workers/thread.ts';
 
 const options = {

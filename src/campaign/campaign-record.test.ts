@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { readCampaigns } from '../store/index.ts';
 import { type CampaignKeeper, openCampaignRecord } from './campaign-record.ts';
-import { runOf } from './gate/test-histories.ts';
+import { runOf } from './test-support/histories.ts';
 
 let root = '';
 let keeper: CampaignKeeper;

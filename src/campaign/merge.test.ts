@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { type CampaignRecord, campaignFormat, type RunSummary } from '../core/index.ts';
 import type { StoredCampaign } from '../store/index.ts';
 import { chooseCampaigns, outstandingRuns } from './choose-campaigns.ts';
-import { runOf } from './gate/test-histories.ts';
 import { mergeCampaigns } from './merge.ts';
+import { runOf } from './test-support/histories.ts';
 
 let file = 0;
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { SeedResult } from './sim/seed-runner.ts';
-import { faultOf, seedOf } from './sim/test-seeds.ts';
 import { CampaignTally, KIND_CAMPAIGN_SEEDS_MIN, KIND_PLANNED_SEEDS_MIN, rulesOfSim } from './tally.ts';
+import { faultOf, seedOf } from './test-support/seeds.ts';
 
 function tallyOf(results: readonly SeedResult[]): CampaignTally {
   const tally = new CampaignTally(rulesOfSim);

@@ -3,11 +3,11 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hasProgram } from '../../nodes/test-programs.ts';
+import { hasProgram } from '../../nodes/test-support/programs.ts';
 import { FaultlineError } from '../core/index.ts';
 import { type ComposeOptions, composeFilesAt, readCompose } from './index.ts';
-import { randomEnv, randomTexts, shop, shopEnv, shopEnvFiles, writeProject } from './test-files.ts';
-import { comparable, referenceProject } from './test-reference.ts';
+import { randomEnv, randomTexts, shop, shopEnv, shopEnvFiles, writeProject } from './test-support/files.ts';
+import { comparable, referenceProject } from './test-support/reference.ts';
 
 const rounds = Math.ceil(Number(process.env['FUZZ_ROUNDS'] ?? 1));
 /** An absolute path, because the program runs without PATH. */

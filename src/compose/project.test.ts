@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { FaultlineError } from '../core/index.ts';
 import { type ComposeOptions, type ComposeService, readCompose } from './index.ts';
-import { shop, shopEnv, shopEnvFiles, writeProject } from './test-files.ts';
+import { shop, shopEnv, shopEnvFiles, writeProject } from './test-support/files.ts';
 
 /** A file whose fourth line is `lines`. */
 const withService = (lines: string): string => `services:\n  a:\n    image: x\n    ${lines}\n`;

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { writeProject } from './test-files.ts';
+import { writeProject } from './test-support/files.ts';
 import { interpolate, type Lookup, readEnvFile } from './variables.ts';
 
 const lookup: Lookup = (name) => ({ A: 'a', E: '' })[name];

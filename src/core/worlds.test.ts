@@ -16,7 +16,7 @@ it.each(["plan.world === 'local'", "'simulated' !== world", "case 'simulated':",
 it('no code compares the name of a world', () => {
   const files = ['src', 'checkers', 'workloads']
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(folder, file)))
-    .filter((file) => /\.tsx?$/.test(file) && !/\.test\.|\/test-|\/node_modules\//.test(file));
+    .filter((file) => /\.tsx?$/.test(file) && !/\.test\.|\/test-support\/|\/node_modules\//.test(file));
   expect(files.length).toBeGreaterThan(200);
   const lines = files.flatMap((file) =>
     readFileSync(join(root, file), 'utf8')

@@ -6,9 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { deserialize } from 'node:v8';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../nodes/test-programs.ts';
+import { hasProgram } from '../../nodes/test-support/programs.ts';
 import { canMountFuse } from '../cluster/fuse/index.ts';
-import { type RealSequence, statesOutside } from './test-real-states.ts';
+import { type RealSequence, statesOutside } from './test-support/real-states.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'faultline-real-states-'));
 afterAll(() => rmSync(parent, { recursive: true }));
@@ -19,7 +19,7 @@ const hasLoopDevices = process.getuid?.() === 0 && existsSync('/dev/loop-control
 async function sequencesOn(fileSystem: string): Promise<RealSequence[]> {
   const folder = mkdtempSync(join(parent, fileSystem));
   const count = 10 * rounds;
-  const script = fileURLToPath(new URL('../cluster/fuse/test-real-states.mjs', import.meta.url));
+  const script = fileURLToPath(new URL('../cluster/fuse/test-support/real-states.mjs', import.meta.url));
   await execa('unshare', ['--mount', process.execPath, script, folder, fileSystem, '1', `${count}`]);
   return Array.from({ length: count }, (_, i) => deserialize(readFileSync(join(folder, `${i + 1}.v8`))));
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckerResult, FaultReport, FaultStep, Finding, HistoryEvent } from '../core/index.ts';
-import { raftSmokePlan } from '../run/plan/test-plan.ts';
+import { raftSmokePlan } from '../run/test-support/plan.ts';
 import { describeFinding, withCircumstances } from './index.ts';
 
 const plan = { ...raftSmokePlan, system: { ...raftSmokePlan.system, nodes: ['n1', 'n2', 'n3', 'n4', 'n5'] } };

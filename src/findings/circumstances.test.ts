@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckerResult, FaultReport, Finding, HistoryEvent, NodeObservation, ScenarioResult } from '../core/index.ts';
-import { raftSmokePlan } from '../run/plan/test-plan.ts';
+import { raftSmokePlan } from '../run/test-support/plan.ts';
 import {
   adviceFor,
   describeFinding,

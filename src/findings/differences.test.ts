@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultReport, Finding, NodeObservation } from '../core/index.ts';
-import { raftSmokePlan } from '../run/plan/test-plan.ts';
+import { raftSmokePlan } from '../run/test-support/plan.ts';
 import { describeBeforeDifference, StatusLog, withCircumstances } from './index.ts';
 
 const plan = { ...raftSmokePlan, system: { ...raftSmokePlan.system, nodes: ['n1', 'n2', 'n3'] } };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultReport, Finding, HistoryEvent } from '../core/index.ts';
-import { raftSmokePlan as plan } from '../run/plan/test-plan.ts';
+import { raftSmokePlan as plan } from '../run/test-support/plan.ts';
 import { adviceFor, withCircumstances } from './index.ts';
 
 const usual = { cause: 'Too early.', fix: 'Commit first.' };

@@ -7,11 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { until } from '../../test/support/wait.ts';
 import { orUndefined } from '../core/index.ts';
-import { until } from '../test-wait.ts';
 import { fetchImage } from './index.ts';
 import { sha256Digest } from './manifests.ts';
-import { contentsOf, detailsOf, useScratch } from './test-cache.ts';
+import { contentsOf, detailsOf, useScratch } from './test-support/cache.ts';
 import {
   buildImage,
   type Layer,
@@ -21,7 +21,7 @@ import {
   tagImage,
   writeIndex,
   writeManifest,
-} from './test-images.ts';
+} from './test-support/images.ts';
 
 const programs = ['skopeo', 'umoci', 'docker-registry', 'zstd', 'setpriv', 'tar'];
 const hasPrograms = programs.every((name) => spawnSync('sh', ['-c', `command -v ${name}`]).status === 0);

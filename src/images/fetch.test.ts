@@ -5,8 +5,8 @@ import { describe, expect, it, vi } from 'vitest';
 import { cleanImages, fetchImage, type Image, referenceFrom, userOf } from './index.ts';
 import { JSON_BYTES_MAX, LAYER_COUNT_MAX, sha256Digest } from './manifests.ts';
 import { fullName } from './references.ts';
-import { contentsOf, useScratch } from './test-cache.ts';
-import { buildImage, type Entry, ownArchitecture, tagImage, tarOf, writeBlob, writeIndex, writeManifest } from './test-images.ts';
+import { contentsOf, useScratch } from './test-support/cache.ts';
+import { buildImage, type Entry, ownArchitecture, tagImage, tarOf, writeBlob, writeIndex, writeManifest } from './test-support/images.ts';
 
 const scratch = useScratch();
 const saying = (content: string) => ({ layers: [[{ path: 'x', content }]] });

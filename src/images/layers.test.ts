@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { resolveInImage, Tree } from './layers.ts';
-import { contentsOf, detailsOf, useScratch } from './test-cache.ts';
-import { type Entry, type Layer, tarOf } from './test-images.ts';
+import { contentsOf, detailsOf, useScratch } from './test-support/cache.ts';
+import { type Entry, type Layer, tarOf } from './test-support/images.ts';
 
 const scratch = useScratch();
 const file = (path: string, content = ''): Entry => ({ path, content });

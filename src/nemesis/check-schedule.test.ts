@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { localCapabilities } from '../cluster/local/index.ts';
 import { type FaultSpec, faultKinds, type LinkEnd } from '../core/index.ts';
-import { resolved } from '../system/test-resolve.ts';
+import { resolved } from '../system/test-support/resolve.ts';
 import { checkSchedule } from './check-schedule.ts';
 import { supportOf } from './fault-needs.ts';
 

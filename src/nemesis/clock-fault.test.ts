@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSimulation } from '../core/index.ts';
-import { play } from './test-play.ts';
+import { play } from './test-support/play.ts';
 
 describe('a fault of a clock', () => {
   it('changes the offset and the speed of a clock, and restores it at the end', () => {

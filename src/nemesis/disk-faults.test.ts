@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { play } from './test-play.ts';
+import { play } from './test-support/play.ts';
 
 describe('faults of a working disk', () => {
   it('slows a disk until the fault ends, and counts the delayed calls', () => {

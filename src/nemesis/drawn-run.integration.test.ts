@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type FaultReport, randomFaults } from '../core/index.ts';
-import { drawSchedule } from './schedules/test-requests.ts';
-import { lead, nodes, play } from './test-play.ts';
+import { lead, nodes, play } from './test-support/play.ts';
+import { drawSchedule } from './test-support/requests.ts';
 
 const timeLimitMs = 120_000;
 const seedCount = 50;

@@ -3,8 +3,8 @@ import { awaitEnd, heal, inject, type Script, sleep } from '../core/index.ts';
 import { asScenario } from './combinators.ts';
 import { DecisionLog } from './decision-log.ts';
 import { Executor } from './executor.ts';
-import { nodes, play } from './test-play.ts';
-import { ScriptedRun, service } from './test-scripted-run.ts';
+import { nodes, play } from './test-support/play.ts';
+import { ScriptedRun, service } from './test-support/scripted-run.ts';
 
 const pause = { kind: 'pause', target: ['n1'] } as const;
 const kill = { kind: 'kill', target: ['n2'] } as const;

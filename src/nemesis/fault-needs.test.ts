@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { localCapabilities } from '../cluster/local/index.ts';
 import { type Access, type FaultSpec, type FaultStep, type JsonObject, randomFaults } from '../core/index.ts';
-import { resolved } from '../system/test-resolve.ts';
+import { resolved } from '../system/test-support/resolve.ts';
 import { type FaultSupport, supportOf, unmetByRandomFault, unmetNeed } from './fault-needs.ts';
-import { drawSchedule } from './schedules/test-requests.ts';
+import { drawSchedule } from './test-support/requests.ts';
 
 /** Without root, and without a C compiler. */
 const found = { traces: () => true as const, separateDisks: () => 'not here', setsClocks: () => 'no compiler' };

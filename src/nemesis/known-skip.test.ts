@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { judgeKnownSkip } from './known-skip.ts';
-import { ScriptedRun } from './test-scripted-run.ts';
+import { ScriptedRun } from './test-support/scripted-run.ts';
 
 const readStatus = () => ({ role: 'follower' });
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Agenda, AgendaItem } from '../core/index.ts';
 import { fullSpeed } from '../scenarios/index.ts';
 import { lackingFaultRemarks, leftOutGoals, leftOutResults } from './left-out.ts';
-import { link, ScriptedRun, service } from './test-scripted-run.ts';
+import { link, ScriptedRun, service } from './test-support/scripted-run.ts';
 
 const db = service('db');
 const api = service('api', 1, { needs: ['db'], takesClients: true });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../cluster/index.ts';
 import type { ControlledCluster, CorePlan, FaultStep, Request, RunningCluster } from '../core/index.ts';
-import { lead, nodes, play } from './test-play.ts';
+import { lead, nodes, play } from './test-support/play.ts';
 
 const core: CorePlan = {
   stops: [

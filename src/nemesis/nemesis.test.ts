@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { disksOf } from '../cluster/index.ts';
 import type { FaultStep } from '../core/index.ts';
-import { nodes, play } from './test-play.ts';
+import { nodes, play } from './test-support/play.ts';
 
 describe('faults of nodes', () => {
   it('kills a node, restarts it when the fault ends, and proves it by the exit and the new boot', () => {

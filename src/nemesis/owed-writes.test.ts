@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { type FaultReport, type FaultSpec, majority, type NodeId } from '../core/index.ts';
 import { majorityThatOwes } from './owed-writes.ts';
 import type { RunView } from './run-view.ts';
-import { ScriptedRun } from './test-scripted-run.ts';
+import { ScriptedRun } from './test-support/scripted-run.ts';
 
 type Fault = [spec: FaultSpec & { everyMs?: number }, target: string[]];
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { FaultlineError, type NodeId, type ServiceFault } from '../core/index.ts';
 import { createRepeatedFault, isRepeatable, type RepeatedFaultContext, RequestCosts } from './repeated-fault.ts';
-import { createTestWorld } from './test-world.ts';
+import { createTestWorld } from './test-support/world.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 const snapshot = { description: 'x', begin: { method: 'POST', path: '/snapshot' } } as const;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FaultStep } from '../core/index.ts';
 import { storedFaults } from './replay.ts';
-import { ScriptedRun } from './test-scripted-run.ts';
+import { ScriptedRun } from './test-support/scripted-run.ts';
 
 const stored: FaultStep[] = [
   { id: 'f7', kind: 'kill', target: ['n1'], when: { atMs: 1000 }, forMs: 100 },

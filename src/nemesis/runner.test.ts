@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FullScenario, FullScenarioContext, Scenario, ScenarioContext, ScenarioPlace } from '../core/index.ts';
 import { chooseFaults } from './profiles/index.ts';
-import { ScriptedRun } from './test-scripted-run.ts';
+import { ScriptedRun } from './test-support/scripted-run.ts';
 
 const pause = { kind: 'pause', target: 'n2' } as const;
 

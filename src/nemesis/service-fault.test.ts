@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { type Cluster, processesOf, refusedNow, tooLate } from '../cluster/index.ts';
 import { FaultlineError, type FaultStep, type Probe, type Request } from '../core/index.ts';
 import { createServiceFault } from './service-fault.ts';
-import { play } from './test-play.ts';
-import { createTestWorld } from './test-world.ts';
+import { play } from './test-support/play.ts';
+import { createTestWorld } from './test-support/world.ts';
 
 const begin: Probe = { method: 'POST', path: '/stale/on' };
 const end: Probe = { method: 'POST', path: '/stale/off' };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep } from '../core/index.ts';
-import { lead, play } from './test-play.ts';
+import { lead, play } from './test-support/play.ts';
 
 describe('faults of links', () => {
   it('cuts the links between the sides of a partition but none of a client, counts the lost messages, and restores the links', () => {

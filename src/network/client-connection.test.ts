@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { deadline } from '../../test/support/wait.ts';
 import type { Connection, Reply, Request } from '../core/index.ts';
-import { createTestAuthority } from '../runtime/process/test-certificates.ts';
-import { deadline } from '../test-wait.ts';
+import { createTestAuthority } from '../runtime/test-support/certificates.ts';
 import { createClientConnection, readCredentials } from './client-connection.ts';
 import { http1, stream } from './framings.ts';
-import { listen, openRig, type Rig } from './test-rig.ts';
+import { listen, openRig, type Rig } from './test-support/rig.ts';
 
 const eventually = (check: () => void): Promise<void> => vi.waitFor(check, { ...deadline, interval: 2 });
 

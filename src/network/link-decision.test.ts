@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { LinkRule } from '../core/index.ts';
 import { cutsLink } from './link-decision.ts';
-import { link, passed, world } from './test-table.ts';
+import { link, passed, world } from './test-support/table.ts';
 
 describe('composition', () => {
   it('combines delays, duplicates and a changed byte', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Link } from '../core/index.ts';
 import { MAX_HELD_MESSAGES } from './link-table.ts';
-import { link, other, passed, world } from './test-table.ts';
+import { link, other, passed, world } from './test-support/table.ts';
 
 describe('one rule', () => {
   it('delivers every message without rules', () => {

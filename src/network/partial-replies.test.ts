@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { keptPart } from './conversations.ts';
 import { stream } from './framings.ts';
-import { openRig, type Rig } from './test-rig.ts';
+import { openRig, type Rig } from './test-support/rig.ts';
 
 let rig: Rig;
 beforeEach(async () => {

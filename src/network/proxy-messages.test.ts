@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { deadline } from '../../test/support/wait.ts';
 import { FrameDecoder } from '../runtime/index.ts';
-import { deadline } from '../test-wait.ts';
 import { lengthPrefixed, stream } from './framings.ts';
-import { openFrameRig, say, texts } from './test-frames.ts';
-import type { Rig, Tap } from './test-rig.ts';
+import { openFrameRig, say, texts } from './test-support/frames.ts';
+import type { Rig, Tap } from './test-support/rig.ts';
 
 const eventually = (check: () => void): Promise<void> => vi.waitFor(check, { ...deadline, interval: 2 });
 

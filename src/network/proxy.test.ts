@@ -1,9 +1,9 @@
 import { createServer } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { deadline } from '../../test/support/wait.ts';
 import { encodeFrame } from '../runtime/index.ts';
-import { deadline } from '../test-wait.ts';
-import { message, openFrameRig, say, texts } from './test-frames.ts';
-import { listen, type Rig, type Tap } from './test-rig.ts';
+import { message, openFrameRig, say, texts } from './test-support/frames.ts';
+import { listen, type Rig, type Tap } from './test-support/rig.ts';
 
 const eventually = (check: () => void): Promise<void> => vi.waitFor(check, { ...deadline, interval: 2 });
 

@@ -1,8 +1,8 @@
 /** The ways in which a reset breaks connections, and what it reports. Real sockets throughout. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { deadline } from '../test-wait.ts';
+import { deadline } from '../../test/support/wait.ts';
 import { stream } from './framings.ts';
-import { openRig, type Rig, type Tap } from './test-rig.ts';
+import { openRig, type Rig, type Tap } from './test-support/rig.ts';
 
 const eventually = (check: () => void): Promise<void> => vi.waitFor(check, { ...deadline, interval: 2 });
 const textOf = (tap: Tap | undefined): string | undefined => tap?.received().toString();

@@ -6,12 +6,12 @@ import { spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { deadline } from '../../test/support/wait.ts';
 import type { LinkRule } from '../core/index.ts';
-import { deadline } from '../test-wait.ts';
 import { http1, stream } from './framings.ts';
 import { MAX_PENDING_BYTES, MAX_PENDING_MESSAGES } from './lane.ts';
 import { MAX_HELD_MESSAGES } from './link-table.ts';
-import { listen, openRig, type Rig, type Tap } from './test-rig.ts';
+import { listen, openRig, type Rig, type Tap } from './test-support/rig.ts';
 
 const CUT: LinkRule = { kind: 'drop' };
 const eventually = (check: () => void): Promise<void> => vi.waitFor(check, { ...deadline, interval: 2 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { GateResult } from '../core/index.ts';
 import { renderAnnotations, STEP_SUMMARY_BYTES_MAX, stepSummary } from './github.ts';
-import { hostileText, makeCampaign } from './test-runs/index.ts';
+import { hostileText, makeCampaign } from './test-support/runs/index.ts';
 
 const failed: GateResult = { limit: 'p99', entry: 'nightly-kv', state: 'failed', measured: '812 ms', allowed: 'at most 500 ms' };
 const lines = (document: Parameters<typeof renderAnnotations>[0]) => renderAnnotations(document).trimEnd().split('\n');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { renderMarkdown } from './markdown.ts';
-import { hostileText, makeCampaign } from './test-runs/index.ts';
+import { hostileText, makeCampaign } from './test-support/runs/index.ts';
 
 describe('Markdown', () => {
   it('has the outcome, the limits, each run, and the command for runs that did not pass', () => {

@@ -3,7 +3,7 @@ import { collectCampaign } from './campaign/index.ts';
 import { renderJunit } from './junit.ts';
 import { renderMarkdown } from './markdown.ts';
 import { formatRuns, formatScenarioRuns, formatVerdict } from './terminal/index.ts';
-import { makeCampaign, makeRun, ofScenario, scenarioRuns, unavailable } from './test-runs/index.ts';
+import { makeCampaign, makeRun, ofScenario, scenarioRuns, unavailable } from './test-support/runs/index.ts';
 import { describeCampaign } from './words/index.ts';
 
 const plain = { color: false };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { raft } from '../../nodes/raft/system.ts';
 import { type FaultStep, type Host, type Plan, planFormat, type SimulatedLaunch, type System } from '../core/index.ts';
-import { resolved } from '../system/test-resolve.ts';
+import { resolved } from '../system/test-support/resolve.ts';
 import { type Expansion, resolvePlan } from './plan/expand.ts';
 import { simulateRun } from './simulated-run.ts';
 

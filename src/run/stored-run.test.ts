@@ -9,7 +9,7 @@ import { parsePlan } from '../suite/index.ts';
 import { resolvePlan } from './plan/expand.ts';
 import { recheckRun } from './recheck-run.ts';
 import { simulateRun } from './simulated-run.ts';
-import { simulatedPlan } from './test-simulated.ts';
+import { simulatedPlan } from './test-support/simulated.ts';
 
 /** A shrunk run of an early build, with plan format 1: linearizability found the bug retry-applied-twice. */
 const stored = fileURLToPath(new URL('../../test/fixtures/simulated-run-1', import.meta.url));

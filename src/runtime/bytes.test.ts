@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { anyCharacter } from '../core/test-characters.ts';
+import { anyCharacter } from '../core/test-support/characters.ts';
 import { ByteReader, ByteWriter } from './bytes.ts';
 
 type Item = { readonly kind: 'byte' | 'count'; readonly value: number } | { readonly kind: 'text'; readonly value: string };

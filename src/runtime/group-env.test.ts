@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { groupEnv } from './index.ts';
-import { startedWorld } from './test-world.ts';
+import { startedWorld } from './test-support/world.ts';
 
 it('keeps the files and trace events of replicas apart', () => {
   const world = startedWorld().step((env) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { JsonObject } from '../core/index.ts';
 import type { Env } from './index.ts';
-import { startedWorld } from './test-world.ts';
+import { startedWorld } from './test-support/world.ts';
 
 describe('persist events', () => {
   const about = (...kinds: string[]): JsonObject[] => kinds.map((kind) => ({ kind }));

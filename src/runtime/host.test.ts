@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { drawUnit, type Response } from '../core/index.ts';
 import { type Env, FATAL_EXIT_CODE, readStamped } from './index.ts';
-import { startedWorld, TestWorld } from './test-world.ts';
+import { startedWorld, TestWorld } from './test-support/world.ts';
 
 describe('a step', () => {
   it('writes its trace events together, and then carries out its effects in order', () => {

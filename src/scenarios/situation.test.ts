@@ -1,7 +1,7 @@
 /** The scenarios whose evidence is in the links, epochs and answers to faults. `situations.full.test.ts` has those that a slow load starves. */
 import { expect, it } from 'vitest';
 import { describeUntested, type FaultStep, type FullScenario, openGoals } from '../core/index.ts';
-import { ScriptedRun } from '../nemesis/test-scripted-run.ts';
+import { ScriptedRun } from '../nemesis/test-support/scripted-run.ts';
 import { registry } from './index.ts';
 
 const leaders = ['n1', 'n2', 'n3', 'n1', 'n3', 'n2'];

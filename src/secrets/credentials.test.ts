@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { BundleSecrets } from './bundle-secrets.ts';
 import { maskCredentials } from './credentials.ts';
-import { secretNames, tokens, waysToWrite } from './test-plants.ts';
+import { secretNames, tokens, waysToWrite } from './test-support/plants.ts';
 
 it.each(['message', 'log'] as const)('shows no value of a secret name in a %s, however it is written, and keeps what follows', (kind) => {
   fc.assert(

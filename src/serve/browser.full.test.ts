@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hasBrowser, launchBrowser, openPage } from '../../test/support/browser.ts';
 import { collectCampaign, collectReport, renderCampaign, renderReport } from '../report/index.ts';
-import { makeRun, manyRuns } from '../report/test-runs/index.ts';
-import { hasBrowser, launchBrowser, openPage } from '../test-browser.ts';
+import { makeRun, manyRuns } from '../report/test-support/runs/index.ts';
 import { type ResultsServer, serveResults } from './index.ts';
 
 const hostile = `</script><img src=x onerror="document.title='stolen'">\u0001\u202e\ud800${'x'.repeat(100_000)}`;

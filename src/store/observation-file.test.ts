@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { makeFolder } from '../test-resources.ts';
+import { makeFolder } from '../../test/support/resources.ts';
 import { ObservationFile } from './observation-file.ts';
 
 test('of the entries that a node applies in one instant, only the last is written, and nothing else is lost', () => {

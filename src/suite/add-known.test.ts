@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { KnownFinding } from '../core/index.ts';
 import { addKnownEntries, parseKnownList, parseSuite } from './index.ts';
-import { known } from './test-names.ts';
+import { known } from './test-support/names.ts';
 
 const entry: KnownFinding = { rule: 'b', reason: 'why' };
 const item = '{ rule: b, reason: "why" }';

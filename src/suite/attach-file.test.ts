@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
+import { makeFolder } from '../../test/support/resources.ts';
 import { commandForNode, FaultlineError, orUndefined } from '../core/index.ts';
-import { makeFolder } from '../test-resources.ts';
 import { parseAttachFile, readAttachFile } from './attach-file.ts';
 
 const { path: folder, remove } = makeFolder();

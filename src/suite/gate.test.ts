@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseSuite } from './index.ts';
-import { known } from './test-names.ts';
+import { known } from './test-support/names.ts';
 
 const read = (text: string) => parseSuite(text, 'suites/s.yaml', known).entries;
 

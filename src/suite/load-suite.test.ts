@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { loadSuite, parseSuite, type Suite } from './index.ts';
-import { known } from './test-names.ts';
+import { known } from './test-support/names.ts';
 
 function read(text: string): Suite {
   return parseSuite(text, 's.yaml', known);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSimulation, FaultlineError, type FaultStep, formatLocation, type Plan } from '../core/index.ts';
 import { type KnownNames, parsePlan } from './index.ts';
-import { known } from './test-names.ts';
+import { known } from './test-support/names.ts';
 
 const faults: readonly FaultStep[] = [
   { id: 'f1', kind: 'partition', shape: 'one-way', target: 'leader', direction: 'in', when: { atMs: 1500 }, forMs: 3000 },

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { knownNames } from '../cli/options/subject.ts';
 import { loadSuite, parseSuite } from './index.ts';
-import { known } from './test-names.ts';
+import { known } from './test-support/names.ts';
 
 const folder = fileURLToPath(new URL('../../workloads/suites', import.meta.url));
 

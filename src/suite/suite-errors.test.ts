@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { FaultlineError, formatLocation } from '../core/index.ts';
 import { parseSuite } from './index.ts';
-import { known } from './test-names.ts';
+import { known } from './test-support/names.ts';
 
 const minimal = 'name: s\nsystem: raft\nworkload: kv\n';
 
@@ -21,7 +21,7 @@ function refusal(text: string): string {
  * Each block of suite-errors.txt: the mistake; the content of the file, without the first three lines (`minimal`) unless it is the whole file;
  * the expected error.
  */
-const cases = readFileSync(new URL('suite-errors.txt', import.meta.url), 'utf8')
+const cases = readFileSync(new URL('./test-support/suite-errors.txt', import.meta.url), 'utf8')
   .split(/^# /m)
   .slice(1)
   .map((block) => {

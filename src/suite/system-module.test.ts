@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { loadSuite, modulesOfSuite, parseSuite } from './load-suite.ts';
 import { isLikePath, isModulePath, moduleFrom } from './system-module.ts';
-import { known } from './test-names.ts';
+import { known } from './test-support/names.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-suite-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

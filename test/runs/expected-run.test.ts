@@ -6,7 +6,7 @@ import { Gate } from '../../src/campaign/gate/index.ts';
 import type { RunSummary } from '../../src/core/index.ts';
 import { resolvePlan } from '../../src/run/plan/expand.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
-import { simulatedPlan } from '../../src/run/test-simulated.ts';
+import { simulatedPlan } from '../../src/run/test-support/simulated.ts';
 
 it('the verdict of a run has `expected` only if the suite expects its violation', () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-expected-'));

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type FaultStep, isClientEvent, type NodeId, type Plan } from '../../src/core/index.ts';
 import { describeFinding, outlineViolation } from '../../src/findings/index.ts';
 import { summarize } from '../../src/run/record/verdict.ts';
-import { runPlan, simulatedPlan } from '../../src/run/test-simulated.ts';
+import { runPlan, simulatedPlan } from '../../src/run/test-support/simulated.ts';
 
 /** More seeds: `HEADLINE_SEEDS=100 npx vitest run test/runs/headline-truth.full.test.ts`. */
 const seedCount = Number(process.env['HEADLINE_SEEDS'] ?? 5);

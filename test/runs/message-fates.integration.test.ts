@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { drawPlan, type ExploreStrategy } from '../../src/campaign/explore/index.ts';
-import { testEntry } from '../../src/campaign/explore/test-entry.ts';
+import { testEntry } from '../../src/campaign/test-support/entry.ts';
 import type { HistoryEvent, Plan, RunVerdict, TraceEvent } from '../../src/core/index.ts';
 import { collectReport, type MessageColumns, type MessageOutcome, messageOutcomeCodes } from '../../src/report/index.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
-import { flat, resolved } from '../../src/system/test-resolve.ts';
-import { MessageWitness, type WitnessedMessage } from './test-message-witness.ts';
+import { flat, resolved } from '../../src/system/test-support/resolve.ts';
+import { MessageWitness, type WitnessedMessage } from './support/message-witness.ts';
 
 /** More seeds: `FATES_SEEDS=300 npx vitest run test/runs/message-fates.integration.test.ts`. */
 const seedCount = Number(process.env['FATES_SEEDS'] ?? 5);

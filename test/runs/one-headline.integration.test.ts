@@ -26,7 +26,7 @@ import { recheckRun } from '../../src/run/recheck-run.ts';
 import { summarize } from '../../src/run/record/verdict.ts';
 import { stepsOf } from '../../src/run/record/write-report.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
-import { simulatedPlan } from '../../src/run/test-simulated.ts';
+import { simulatedPlan } from '../../src/run/test-support/simulated.ts';
 import { readVerdict } from '../../src/serve/runs/read-run.ts';
 import { openRun } from '../../src/store/index.ts';
 import { parsePlan } from '../../src/suite/index.ts';

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { SeedRunner } from '../../src/campaign/sim/seed-runner.ts';
-import { smallEntry } from '../../src/campaign/sim/test-seeds.ts';
+import { smallEntry } from '../../src/campaign/test-support/seeds.ts';
 import { builtInSystems } from '../../src/run/plan/systems.ts';
 import type { SuiteEntry } from '../../src/suite/index.ts';
 import {
@@ -19,7 +19,7 @@ import {
   type Response,
   writeResponse,
 } from '../../src/system/index.ts';
-import { resolved } from '../../src/system/test-resolve.ts';
+import { resolved } from '../../src/system/test-support/resolve.ts';
 
 type Message =
   | { readonly type: 'request'; readonly id: RequestId; readonly request: Request }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Plan } from '../../src/core/index.ts';
 import { extractClientScript } from '../../src/run/record/write-report.ts';
-import { clientEventsIn, phasesOf, runPlan, simulatedPlan } from '../../src/run/test-simulated.ts';
+import { clientEventsIn, phasesOf, runPlan, simulatedPlan } from '../../src/run/test-support/simulated.ts';
 
 describe('a run from a script', () => {
   const plan: Plan = {

@@ -12,10 +12,10 @@ import {
 } from '../../src/core/index.ts';
 import { LoadCounter } from '../../src/run/goals/load-counts.ts';
 import type { SimulatedRun } from '../../src/run/simulated-run.ts';
-import { clientEventsIn, runPlan, simulatedPlan } from '../../src/run/test-simulated.ts';
+import { clientEventsIn, runPlan, simulatedPlan } from '../../src/run/test-support/simulated.ts';
 import { checkDefinition } from '../../src/system/index.ts';
 import { resolveSystem } from '../../src/system/resolve.ts';
-import { flat } from '../../src/system/test-resolve.ts';
+import { flat } from '../../src/system/test-support/resolve.ts';
 import { txn } from '../../workloads/txn.ts';
 
 type Access = readonly [kind: string, key: string, value: Json];

@@ -9,8 +9,8 @@ import { directedEntry, expandEntry, type Overrides, overrideEntry } from '../..
 import { builtInSystems, openSystems } from '../../src/run/plan/systems.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
 import { parsePlan } from '../../src/suite/index.ts';
-import { flat, resolved } from '../../src/system/test-resolve.ts';
-import { makeFolder } from '../e2e/support/test-cli.ts';
+import { flat, resolved } from '../../src/system/test-support/resolve.ts';
+import { makeFolder } from '../e2e/support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

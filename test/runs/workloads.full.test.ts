@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { SeedRunner } from '../../src/campaign/sim/seed-runner.ts';
-import { smallEntry } from '../../src/campaign/sim/test-seeds.ts';
+import { smallEntry } from '../../src/campaign/test-support/seeds.ts';
 import { isJsonObject, type Request, type SimulatedLaunch } from '../../src/core/index.ts';
 import { builtInSystems, checkerNames, workloadNamed } from '../../src/run/plan/systems.ts';
-import { flat, resolved } from '../../src/system/test-resolve.ts';
+import { flat, resolved } from '../../src/system/test-support/resolve.ts';
 import { workloads } from '../../workloads/index.ts';
 
 const seeds = Array.from({ length: 6 }, (_, i) => i + 1);

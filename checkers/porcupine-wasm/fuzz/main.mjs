@@ -1,9 +1,9 @@
 /**
  * `npm run fuzz -- [verdicts|minima] [--histories 2000000] [--model NAME] [--seed N]`: compares the results for random histories of every
  * model with those of trying every order. `verdicts` checks the results of `check`, and of the search for hard partitions
- * (src/testing/fuzz-round.ts, hard-round.ts). `minima` checks whether each invalid history has a minimum, whether it proves the violation,
- * and whether the steps of `minimize` keep valid histories valid (minimum-round.ts, weaken-round.ts). The default is both. The tests do the
- * same with fewer histories.
+ * (src/test-support/fuzz-round.ts, hard-round.ts). `minima` checks whether each invalid history has a minimum, whether it proves the
+ * violation, and whether the steps of `minimize` keep valid histories valid (minimum-round.ts, weaken-round.ts). The default is both. The
+ * tests do the same with fewer histories.
  *
  * History i has the seed N + i; the models take turns. For a wrong verdict, the history and the command that reproduces it are printed, and
  * the exit code is 1. Wrong minima are counted, the first one of each model is printed, and the exit code is 1 too.
@@ -83,7 +83,7 @@ async function load() {
     const outfile = join(folder, 'fuzz.mjs');
     const rounds = ['fuzz-round', 'hard-round', 'minimum-round', 'weaken-round', 'specifications'];
     const contents = rounds.map((name) => `export * from './${name}.ts';`).join(' ');
-    const stdin = { contents, resolveDir: join(here, '../src/testing'), loader: 'ts' };
+    const stdin = { contents, resolveDir: join(here, '../src/test-support'), loader: 'ts' };
     await build({ stdin, bundle: true, format: 'esm', platform: 'node', target: 'node20', outfile, logLevel: 'error' });
     return await import(pathToFileURL(outfile).href);
   } finally {

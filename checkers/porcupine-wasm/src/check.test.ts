@@ -3,9 +3,9 @@ import { check } from './check.ts';
 import { HistoryError, type HistoryEvent } from './history.ts';
 import type { Model } from './model.ts';
 import { kv, models } from './models/index.ts';
-import { compact } from './testing/brute-force.ts';
-import { randomHistory } from './testing/random-history.ts';
-import { randomFrom } from './testing/random-number.ts';
+import { compact } from './test-support/brute-force.ts';
+import { randomHistory } from './test-support/random-history.ts';
+import { randomFrom } from './test-support/random-number.ts';
 
 const invalid: Readonly<Record<string, string>> = {
   'a stale read': '0 put x 1\n0 ok\n0 put x 2\n0 ok\n1 get x\n1 ok 1',

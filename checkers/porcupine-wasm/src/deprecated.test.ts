@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { check, describe, explain, minimize, queue, readJsonlColumns, readNamedLines } from './index.ts';
-import { compact } from './testing/brute-force.ts';
+import { compact } from './test-support/brute-force.ts';
 
 const history = compact('0 enqueue x 1\n0 ok\n0 enqueue x 2\n0 ok\n0 dequeue x\n0 ok 1\n0 dequeue x\n0 ok 7');
 const bytes = (events: readonly object[]) => new TextEncoder().encode(events.map((event) => JSON.stringify(event)).join('\r\n'));

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { evidence } from './evidence.ts';
 import { partition } from './history.ts';
 import { queue } from './models/index.ts';
-import { compact } from './testing/brute-force.ts';
+import { compact } from './test-support/brute-force.ts';
 
 test('if the time is too short to replay an order, the evidence has no order and no states', () => {
   const puts = Array.from({ length: 100 }, (_, i) => `0 enqueue x ${i}\n0 ok`).join('\n');

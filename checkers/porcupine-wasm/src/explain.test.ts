@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { check } from './check.ts';
 import { describe, explain, NoContextError } from './explain.ts';
 import { casRegister, kv } from './models/index.ts';
-import { compact } from './testing/brute-force.ts';
-import { randomHistory } from './testing/random-history.ts';
-import { randomFrom } from './testing/random-number.ts';
+import { compact } from './test-support/brute-force.ts';
+import { randomHistory } from './test-support/random-history.ts';
+import { randomFrom } from './test-support/random-number.ts';
 
 const stale = compact('0 put x 1\n0 ok\n1 put x 2\n2 cas x [7,8]\n3 put x 3\n3 info\n1 ok\n4 get x\n4 ok 1');
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { ModelName } from './testing/brute-force.ts';
-import { fuzzRound } from './testing/fuzz-round.ts';
-import { hardRound } from './testing/hard-round.ts';
-import { specifications } from './testing/specifications.ts';
+import type { ModelName } from './test-support/brute-force.ts';
+import { fuzzRound } from './test-support/fuzz-round.ts';
+import { hardRound } from './test-support/hard-round.ts';
+import { specifications } from './test-support/specifications.ts';
 
 /** `FUZZ_ROUNDS=10` tries ten times as many histories; `npm run fuzz` goes on until it is stopped. */
 const rounds = Number(process.env['FUZZ_ROUNDS'] ?? 1);

@@ -5,10 +5,10 @@ import { withKernel } from './kernel.ts';
 import type { Model } from './model.ts';
 import { kv, models } from './models/index.ts';
 import { type SearchResult, search } from './search.ts';
-import type { ModelName } from './testing/brute-force.ts';
-import { randomHistory, type Shape } from './testing/random-history.ts';
-import { type RandomNumber, randomFrom } from './testing/random-number.ts';
-import { specifications } from './testing/specifications.ts';
+import type { ModelName } from './test-support/brute-force.ts';
+import { randomHistory, type Shape } from './test-support/random-history.ts';
+import { type RandomNumber, randomFrom } from './test-support/random-number.ts';
+import { specifications } from './test-support/specifications.ts';
 
 const limits = { deadline: Number.POSITIVE_INFINITY, memoryBytes: 2 ** 28, configurations: Number.POSITIVE_INFINITY, joinStates: true };
 

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { check } from './check.ts';
 import type { Model, Operation } from './model.ts';
 import { models } from './models/index.ts';
-import { isLinearizable, type ModelName } from './testing/brute-force.ts';
-import { randomHistory } from './testing/random-history.ts';
-import { below, pick, randomFrom } from './testing/random-number.ts';
+import { isLinearizable, type ModelName } from './test-support/brute-force.ts';
+import { randomHistory } from './test-support/random-history.ts';
+import { below, pick, randomFrom } from './test-support/random-number.ts';
 
 /** Wrong hints. Each must be detected, which shows that the comparison would detect a wrong hint of our models too. */
 const wrongHints: readonly (readonly [ModelName, string, (model: Model) => Partial<Model>])[] = [

@@ -3,10 +3,10 @@ import { check } from './check.ts';
 import type { HistoryEvent } from './history.ts';
 import type { Model } from './model.ts';
 import { models } from './models/index.ts';
-import type { ModelName } from './testing/brute-force.ts';
-import { breakHistory } from './testing/known-invalid.ts';
-import { randomHistory } from './testing/random-history.ts';
-import { randomFrom } from './testing/random-number.ts';
+import type { ModelName } from './test-support/brute-force.ts';
+import { breakHistory } from './test-support/known-invalid.ts';
+import { randomHistory } from './test-support/random-history.ts';
+import { randomFrom } from './test-support/random-number.ts';
 
 const manyValues = 1_000_000_001;
 

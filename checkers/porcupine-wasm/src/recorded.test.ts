@@ -7,7 +7,7 @@ import type { Model } from './model.ts';
 import { models } from './models/index.ts';
 import { withInit } from './models/operation.ts';
 import { nilReadsOf, whyNothingProven, withoutNilReads } from './recorded.ts';
-import { compact } from './testing/brute-force.ts';
+import { compact } from './test-support/brute-force.ts';
 
 const modelOf = (name: string, init: unknown): Model => withInit(models[name] as Model, init);
 

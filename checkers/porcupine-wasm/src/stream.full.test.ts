@@ -3,11 +3,11 @@ import { check } from './check.ts';
 import type { HistoryEvent } from './history.ts';
 import { casRegister, kv, models } from './models/index.ts';
 import { Checker } from './stream.ts';
-import type { ModelName } from './testing/brute-force.ts';
-import { compact } from './testing/brute-force.ts';
-import { randomHistory } from './testing/random-history.ts';
-import { type RandomNumber, randomFrom } from './testing/random-number.ts';
-import { specifications } from './testing/specifications.ts';
+import type { ModelName } from './test-support/brute-force.ts';
+import { compact } from './test-support/brute-force.ts';
+import { randomHistory } from './test-support/random-history.ts';
+import { type RandomNumber, randomFrom } from './test-support/random-number.ts';
+import { specifications } from './test-support/specifications.ts';
 
 /** The event at which the stream reports its first failure. */
 function failsAt(model: keyof typeof models, history: readonly HistoryEvent[]): number | undefined {

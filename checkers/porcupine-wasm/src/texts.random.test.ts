@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { textsRound } from './testing/fuzz-round.ts';
+import { textsRound } from './test-support/fuzz-round.ts';
 
 const historiesTried = 4_000 * Number(process.env['FUZZ_ROUNDS'] ?? 1);
 

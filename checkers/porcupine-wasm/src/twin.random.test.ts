@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { check } from './check.ts';
 import type { HistoryEvent } from './history.ts';
 import { kv, models } from './models/index.ts';
-import { isLinearizable } from './testing/brute-force.ts';
-import { randomHistory } from './testing/random-history.ts';
-import { randomFrom } from './testing/random-number.ts';
-import { twin } from './testing/twin.ts';
+import { isLinearizable } from './test-support/brute-force.ts';
+import { randomHistory } from './test-support/random-history.ts';
+import { randomFrom } from './test-support/random-number.ts';
+import { twin } from './test-support/twin.ts';
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 1);
 const rounds = Number(process.env['FUZZ_ROUNDS'] ?? 1);

@@ -2,11 +2,11 @@
 import { kv } from 'porcupine-wasm';
 import { expect, it } from 'vitest';
 import type { TransactionsEvidence } from '../../../src/core/index.ts';
-import { drawsOf } from '../test-histories.ts';
+import { drawsOf } from '../test-support/histories.ts';
+import { eventsOfCalls, holdsByDefinition, randomCalls } from '../test-support/keys-oracle.ts';
 import { checkKeys } from './check.ts';
 import { keyRules } from './findings.ts';
 import { minimumOf } from './minimum.ts';
-import { eventsOfCalls, holdsByDefinition, randomCalls } from './test-oracle.ts';
 
 const FULL_COUNT = 20_000;
 const count = Number(process.env['FAULTLINE_ORACLE_HISTORIES'] ?? (Number(process.env['FUZZ_ROUNDS'] ?? 1) < 1 ? 500 : FULL_COUNT));

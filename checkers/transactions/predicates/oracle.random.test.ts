@@ -1,10 +1,10 @@
 /** `FAULTLINE_ORACLE_HISTORIES=100000 npx vitest run checkers/transactions/predicates/oracle.random.test.ts` compares more histories. */
 import { expect, it } from 'vitest';
 import { implies } from '../levels.ts';
-import { drawsOf } from '../test-histories.ts';
+import { drawsOf } from '../test-support/histories.ts';
+import { eventsOfExample, holdsByDefinition, oracleLevels, randomExample } from '../test-support/predicates-oracle.ts';
 import { checkRows } from './check.ts';
 import { RowHistory } from './history.ts';
-import { eventsOfExample, holdsByDefinition, oracleLevels, randomExample } from './test-oracle.ts';
 
 const FULL_COUNT = 20_000;
 const count = Number(process.env['FAULTLINE_ORACLE_HISTORIES'] ?? (Number(process.env['FUZZ_ROUNDS'] ?? 1) < 1 ? 400 : FULL_COUNT));

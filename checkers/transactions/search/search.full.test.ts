@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { ConsistencyLevel } from '../../../src/core/index.ts';
 import { conclude, infer, type SearchOptions } from '../check.ts';
 import type { TransactionEvent } from '../history.ts';
-import { drawsOf, eventsOf, flawsOf, stored } from '../test-histories.ts';
-import type { Step, Transaction } from '../test-oracle.ts';
+import { drawsOf, eventsOf, flawsOf, stored } from '../test-support/histories.ts';
+import type { Step, Transaction } from '../test-support/oracle.ts';
+import { concatenated, hasAcyclicChoice, openChoices, runStore, type Store, staleSnapshots } from '../test-support/search-stores.ts';
 import { replays } from './replay.ts';
-import { concatenated, hasAcyclicChoice, openChoices, runStore, type Store, staleSnapshots } from './test-stores.ts';
 
 const stores: readonly Store[] = ['serializable', 'snapshot-isolation', 'parallel-snapshot-isolation', 'cursor-stability'];
 

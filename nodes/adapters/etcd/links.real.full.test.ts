@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createLocalCluster, type LocalCluster } from '../../../src/cluster/local/index.ts';
 import type { Done, JsonObject, Link, LinkRule, NodeId } from '../../../src/core/index.ts';
-import { resolved } from '../../../src/system/test-resolve.ts';
-import { deadline } from '../../../src/test-wait.ts';
-import { hasProgram } from '../../test-programs.ts';
+import { resolved } from '../../../src/system/test-support/resolve.ts';
+import { deadline } from '../../../test/support/wait.ts';
+import { hasProgram } from '../../test-support/programs.ts';
 import { etcd } from './system.ts';
 
 const nodes = ['n1', 'n2', 'n3'];

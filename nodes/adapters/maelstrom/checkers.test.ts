@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Checker, HistoryEvent } from '../../../src/core/index.ts';
-import { raftSmokePlan } from '../../../src/run/plan/test-plan.ts';
+import { raftSmokePlan } from '../../../src/run/test-support/plan.ts';
 import { availability, echoChecker } from './checkers.ts';
 
 /** One echo succeeds. The next times out after 5 s, of which the harness stood still for `lagMs`. */

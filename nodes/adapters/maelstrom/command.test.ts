@@ -2,7 +2,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder, runBuilt, runCli, startCli, until } from '../../../test/e2e/support/test-cli.ts';
+import { makeFolder, runBuilt, runCli, startCli, until } from '../../../test/e2e/support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

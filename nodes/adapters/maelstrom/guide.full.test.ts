@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { runCli } from '../../../test/e2e/support/test-cli.ts';
-import { examples, expectExample, expectStep, makeGuideFolder, page, steps } from './test-guide.ts';
+import { runCli } from '../../../test/e2e/support/cli.ts';
+import { examples, expectExample, expectStep, makeGuideFolder, page, steps } from './test-support/guide.ts';
 import { workloadNames } from './wire.ts';
 
 const folder = makeGuideFolder();

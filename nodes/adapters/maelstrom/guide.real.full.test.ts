@@ -1,6 +1,6 @@
 import { afterAll, describe, it } from 'vitest';
-import { hasProgram } from '../../test-programs.ts';
-import { examples, expectExample, expectStep, makeGuideFolder, steps } from './test-guide.ts';
+import { hasProgram } from '../../test-support/programs.ts';
+import { examples, expectExample, expectStep, makeGuideFolder, steps } from './test-support/guide.ts';
 
 const folder = makeGuideFolder();
 afterAll(() => folder.remove());

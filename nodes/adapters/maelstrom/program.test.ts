@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../../../test/e2e/support/test-cli.ts';
+import { makeFolder } from '../../../test/e2e/support/cli.ts';
 import { buildLaunchCommand } from './program.ts';
 
 const folder = makeFolder();

@@ -2,11 +2,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, RunSummary } from '../../../src/core/index.ts';
-import { LEAK } from '../../../src/test-wait.ts';
-import { processesOf, runBuilt } from '../../../test/e2e/support/test-cli.ts';
-import { makeProject, repository } from '../../../test/e2e/support/test-own-project.ts';
+import { processesOf, runBuilt } from '../../../test/e2e/support/cli.ts';
+import { makeProject, repository } from '../../../test/e2e/support/own-project.ts';
+import { LEAK } from '../../../test/support/wait.ts';
 import { maelstrom } from './system.ts';
-import { testNode } from './test-runs.ts';
+import { testNode } from './test-support/runs.ts';
 
 const folder = makeProject();
 afterAll(() => folder.remove());

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { orUndefined } from '../../../src/core/index.ts';
-import { hasProgram } from '../../test-programs.ts';
+import { hasProgram } from '../../test-support/programs.ts';
 import { defaultConfig, findPostgresProgram, launch } from './server.ts';
 
 it.runIf(hasProgram(orUndefined(() => findPostgresProgram(defaultConfig, 'postgres')) ?? 'postgres')).each([

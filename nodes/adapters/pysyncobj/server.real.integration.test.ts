@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { makeFolder } from '../../../src/test-resources.ts';
-import { until } from '../../../src/test-wait.ts';
-import { debianPython, hasProgram } from '../../test-programs.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
+import { until } from '../../../test/support/wait.ts';
+import { debianPython, hasProgram } from '../../test-support/programs.ts';
 
 /** Runs the server with a clock on which a millisecond is a minute, and prints the port that it got. */
 const withFastClock = `

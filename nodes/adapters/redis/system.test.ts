@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ClientContext, NodeLaunch } from '../../../src/core/index.ts';
 import type { ProbeFunction } from '../../../src/system/index.ts';
-import { makeFolder } from '../../../src/test-resources.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { redis } from './system.ts';
 
 it.each([

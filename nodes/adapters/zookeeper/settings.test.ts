@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { makeFolder } from '../../../src/test-resources.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { votersIn } from './members.ts';
 import { defaultConfig, prepareRejoin } from './settings.ts';
 

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { type AnyFault, defaultSimulation, describeFaults, faultKinds, type Plan } from '../../core/index.ts';
 import { resolveSystemAndWorkload } from '../../run/plan/expand.ts';
 import { builtInSystems } from '../../run/plan/systems.ts';
-import { flat, resolved } from '../../system/test-resolve.ts';
+import { flat, resolved } from '../../system/test-support/resolve.ts';
+import { testEntry } from '../test-support/entry.ts';
+import { expectSound } from '../test-support/plan-rules.ts';
 import { drawLocalPlan, drawPlan, type ExploreStrategy } from './draw-plan.ts';
-import { testEntry } from './test-entry.ts';
-import { expectSound } from './test-plan-rules.ts';
 
 const strategies = ['random', 'swarm', 'pct'] as const;
 const seeds = Array.from({ length: 600 }, (_, i) => i + 1);

@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 import { raft } from '../../../nodes/raft/system.ts';
 import type { Plan, System } from '../../core/index.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
+import { testEntry } from '../test-support/entry.ts';
+import { expectSound } from '../test-support/plan-rules.ts';
 import { drawLocalPlan, drawPlan } from './draw-plan.ts';
 import type { Fixed } from './kept.ts';
-import { testEntry } from './test-entry.ts';
-import { expectSound } from './test-plan-rules.ts';
 
 const seeds = Array.from({ length: 60 }, (_, i) => i + 1);
 const plansWith = (fixed: Fixed): Plan[] => seeds.map((seed) => drawPlan(testEntry, seed, 'swarm', fixed).plan);

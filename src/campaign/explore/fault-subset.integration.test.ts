@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { servedMs } from '../../nemesis/index.ts';
 import { builtInSystems } from '../../run/plan/systems.ts';
-import { flat } from '../../system/test-resolve.ts';
+import { flat } from '../../system/test-support/resolve.ts';
+import { testEntry } from '../test-support/entry.ts';
 import { drawPlan } from './draw-plan.ts';
-import { testEntry } from './test-entry.ts';
 
 it('adds a fault that lets a majority serve if the drawn faults leave it little time', () => {
   const { timing, faults: own = {} } = flat(builtInSystems.get('raft') ?? expect.fail());

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Plan, RunVerdict } from '../../core/index.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
+import { testEntry } from '../test-support/entry.ts';
 import { drawPlan, type ExploreStrategy } from './draw-plan.ts';
-import { testEntry } from './test-entry.ts';
 
 /** Runs one seed after the other, from 1 to `count`. */
 function* campaign(

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { explore } from './test-entry.ts';
+import { explore } from '../test-support/entry.ts';
 
 it('advises more seeds only for the faults that a seed can draw', () => {
   const [verdict] = explore({ system: 'raft', seeds: 1, randomFaults: ['kill'] });

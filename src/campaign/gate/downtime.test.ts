@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { drawInteger, drawItem, type ScenarioResult } from '../../core/index.ts';
 import type { Excuses } from '../../run/record/downtime.ts';
 import { type MeasuredRun, measureRun } from '../../run/record/figures.ts';
-import { faultReport, TestHistory } from './test-histories.ts';
+import { faultReport, TestHistory } from '../test-support/histories.ts';
 
 /** A load from 1 s to 20 s. */
 const load = () => new TestHistory().phase(0, 'set-up').phase(1000, 'safety').phase(20_000, 'heal');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { measureRun } from '../../run/record/figures.ts';
-import { faultReport, TestHistory } from './test-histories.ts';
+import { faultReport, TestHistory } from '../test-support/histories.ts';
 
 const measure = (history: TestHistory, faults = [faultReport('f1'), faultReport('f2')]) =>
   measureRun({ history: history.sorted(), faults, results: {}, ratePerSecond: 100 });

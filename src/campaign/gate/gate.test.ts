@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { CheckerResult, Finding, GatedEntry, GateLimits, Outcome, Plan, RunFigures, RunSummary } from '../../core/index.ts';
 import { distinctFindings } from '../../findings/index.ts';
 import { describeCampaign } from '../../report/index.ts';
+import { faultReport, goodFigures, runOf, violationOf } from '../test-support/histories.ts';
 import { baselineOf } from './baseline.ts';
 import { checkCampaign, Gate } from './gate.ts';
-import { faultReport, goodFigures, runOf, violationOf } from './test-histories.ts';
 
 function resultOf(entries: readonly GatedEntry[], runs: readonly RunSummary[]) {
   const gate = new Gate(entries);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, type HistoryEvent, isReadBack, type Plan } from '../../core/index.ts';
 import { extractClientScript } from '../../run/index.ts';
-import { runPlan, simulatedPlan } from '../../run/test-simulated.ts';
+import { runPlan, simulatedPlan } from '../../run/test-support/simulated.ts';
 import { withExactTimes, withReadBacks, withScript } from './plan-edits.ts';
 import { withoutIdleTime } from './real-reductions.ts';
 import { timelineOf } from './search.ts';

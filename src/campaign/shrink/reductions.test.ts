@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DrawSetting, FaultStep, Plan } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
+import { historyOf, nemesis, phase, put, searchFrom, smallPlan } from '../test-support/plans.ts';
 import { nameTargets, reduceRoles } from './plan-edits.ts';
 import {
   cutOperations,
@@ -21,7 +22,6 @@ import {
   withoutNodes,
 } from './reductions.ts';
 import { timelineOf } from './search.ts';
-import { historyOf, nemesis, phase, put, searchFrom, smallPlan } from './test-plans.ts';
 
 const kill = (id: string, atMs: number, target: string | string[] = 'one'): FaultStep => ({
   id,

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { type FaultReport, type FaultStep, openGoals } from '../../core/index.ts';
 import { runGoals } from '../../run/goals/run-goals.ts';
+import { smallPlan } from '../test-support/plans.ts';
 import { withoutMissingFaults } from './regression-plan.ts';
 import { timelineOf } from './search.ts';
-import { smallPlan } from './test-plans.ts';
 
 const steps = ['f1', 'f2', 'f3'].map((id, i): FaultStep => ({ id, kind: 'pause', target: ['n1'], when: { atMs: 100 * i }, forMs: 50 }));
 

@@ -1,10 +1,10 @@
 /** The search for real processes, against models of a system whose runs fail by chance. */
 import { describe, expect, it } from 'vitest';
 import { drawUnit, type FaultStep, type Plan } from '../../core/index.ts';
+import { aFinding, historyOf, nemesis, phase, smallPlan } from '../test-support/plans.ts';
 import { withoutIdleTime } from './real-reductions.ts';
 import { RepeatedSearch } from './repeated-search.ts';
 import { timelineOf } from './search.ts';
-import { aFinding, historyOf, nemesis, phase, smallPlan } from './test-plans.ts';
 
 const kinds = ['pause', 'kill', 'power-cut'] as const;
 const step = (i: number, atMs = 1500 + 2500 * i, forMs = 1200) =>

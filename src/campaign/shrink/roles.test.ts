@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FaultStep, Plan } from '../../core/index.ts';
+import { historyOf, nemesis, phase, smallPlan } from '../test-support/plans.ts';
 import { withRoleInMajorityPhase, withRoles } from './roles.ts';
-import { historyOf, nemesis, phase, smallPlan } from './test-plans.ts';
 
 const kill = (id: string, target: string | string[]): FaultStep => ({ id, kind: 'kill', target, when: { atMs: 0 } });
 const hold = (id: string, from: string | string[], to: string | string[]): FaultStep => ({ id, kind: 'hold', from, to, when: { atMs: 0 } });

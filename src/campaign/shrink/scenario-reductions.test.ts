@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Plan, ScenarioResult } from '../../core/index.ts';
 import { resolvePlan } from '../../run/index.ts';
+import { aFinding, searchFrom, smallPlan } from '../test-support/plans.ts';
 import { reduceScenarios } from './scenario-reductions.ts';
-import { aFinding, searchFrom, smallPlan } from './test-plans.ts';
 
 const names = ['deposed-leader', 'fresh-commit', 'lagging-candidate', 'split-vote', 'late-append', 'late-votes'];
 const results = names.map((scenario, i): ScenarioResult => {

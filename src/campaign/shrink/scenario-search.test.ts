@@ -1,9 +1,9 @@
 /** The search for a scenario on real processes, against models of a system in which each repeat fails by chance. */
 import { expect, it } from 'vitest';
 import { drawUnit, type Plan } from '../../core/index.ts';
+import { aFinding, historyOf, nemesis, phase, smallPlan } from '../test-support/plans.ts';
 import type { FailedRun } from './repeated-search.ts';
 import { searchScenarios } from './scenario-search.ts';
-import { aFinding, historyOf, nemesis, phase, smallPlan } from './test-plans.ts';
 
 const REPEAT_MS = 2000;
 const USUAL_MS = 4 * REPEAT_MS;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { searchFrom, smallPlan } from '../test-support/plans.ts';
 import { withPhases } from './plan-edits.ts';
-import { searchFrom, smallPlan } from './test-plans.ts';
 
 const lasting = (safetyMs: number) => withPhases(smallPlan, { safetyMs });
 

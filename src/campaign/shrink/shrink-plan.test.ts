@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep, Plan, ScriptedOperation } from '../../core/index.ts';
+import { aFinding, put, smallPlan } from '../test-support/plans.ts';
 import type { SearchOptions, Trial } from './search.ts';
 import { shrinkPlan } from './shrink-run.ts';
-import { aFinding, put, smallPlan } from './test-plans.ts';
 
 const kill = (id: string, atMs: number): FaultStep => ({ id, kind: 'kill', target: ['n4'], when: { atMs }, forMs: 400 });
 const script: readonly ScriptedOperation[] = Array.from({ length: 300 }, (_, i) => put(i % 10, i * 30 + 0.123, i, `k${i % 7}`));

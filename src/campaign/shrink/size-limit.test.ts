@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { historyOf, nemesis, phase, smallPlan } from '../test-support/plans.ts';
 import { withPhases } from './plan-edits.ts';
 import { exceeds, limitOf } from './search.ts';
-import { historyOf, nemesis, phase, smallPlan } from './test-plans.ts';
 
 const size = { nodes: 3, operations: 40, faults: 2 };
 const lasting = (safetyMs: number) => withPhases(smallPlan, { safetyMs });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSimulation, type FaultStep, type JsonObject, type Plan } from '../../core/index.ts';
 import { builtInSystems } from '../../run/plan/systems.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
+import { smallPlan } from '../test-support/plans.ts';
 import { isSound } from './soundness.ts';
-import { smallPlan } from './test-plans.ts';
 
 const seen = { checker: 'linearizability', rule: 'not-linearizable', kind: 'not-linearizable' };
 const stuck = { checker: 'liveness', rule: 'core-stuck', kind: 'core-stuck' };

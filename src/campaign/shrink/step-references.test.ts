@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep } from '../../core/index.ts';
+import { historyOf, nemesis, phase, smallPlan } from '../test-support/plans.ts';
 import { keepSteps } from './plan-edits.ts';
 import { timelineOf } from './search.ts';
-import { historyOf, nemesis, phase, smallPlan } from './test-plans.ts';
 
 const cutLeader: FaultStep = { id: 'f1', kind: 'partition', shape: 'isolate', target: 'leader', when: { atMs: 2000 }, forMs: 500 };
 const timeline = timelineOf(

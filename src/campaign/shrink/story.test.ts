@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { FaultStep, HistoryEvent, NodeObservation, Plan } from '../../core/index.ts';
+import { aFinding, historyOf, nemesis, phase, put, smallPlan } from '../test-support/plans.ts';
 import { measurePlanSize, sizeOfTrial } from './search.ts';
 import { describeRun, describeShrink, describeSteps, electionsIn } from './story.ts';
-import { aFinding, historyOf, nemesis, phase, put, smallPlan } from './test-plans.ts';
 
 const client = (type: 'invoke' | 'ok' | 'fail' | 'info', timeMs: number, process: number, rest: Partial<HistoryEvent>): HistoryEvent =>
   ({ index: 0, time: timeMs * 1e6, process, type, f: 'put', key: 'x', value: 'a', node: 'n1', ...rest }) as HistoryEvent;

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { FaultReport, FaultStep, ScenarioResult } from '../../core/index.ts';
+import { aFinding, smallPlan } from '../test-support/plans.ts';
 import { classesOfRun } from './failure-class.ts';
 import { evidenceIn, rankSuspects, scenariosBehind, sequenceUntilSuspect } from './suspects.ts';
-import { aFinding, smallPlan } from './test-plans.ts';
 
 function ran(scenario: string, startsMs: readonly number[], place?: string): ScenarioResult {
   const spans = startsMs.map((fromMs) => ({ fromMs, toMs: fromMs + 1000 }));

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { Plan, RunVerdict } from '../../core/index.ts';
 import { resolvePlan } from '../../run/plan/expand.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
+import { smallEntry } from '../test-support/seeds.ts';
 import { movePlan, replayRun } from './replay.ts';
 import { SeedRunner } from './seed-runner.ts';
-import { smallEntry } from './test-seeds.ts';
 
 const { plan } = new SeedRunner({ entries: [smallEntry('stale-read')], strategy: 'swarm', fixed: { timeLimitMs: 1500 } }).expand({
   seed: 5,

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { smallEntry } from '../test-support/seeds.ts';
 import { keepRun, SeedRunner } from './seed-runner.ts';
-import { smallEntry } from './test-seeds.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-sim-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { until } from '../../test-wait.ts';
+import { until } from '../../../test/support/wait.ts';
 import { openPool, type PoolWorker } from './pool.ts';
 
 /** Workers whose jobs go on until the test ends them, or until they are interrupted. */

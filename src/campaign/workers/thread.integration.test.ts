@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type SeedResult, SeedRunner, type SimJob } from '../sim/seed-runner.ts';
-import { smallEntry } from '../sim/test-seeds.ts';
+import { smallEntry } from '../test-support/seeds.ts';
 import { openThreadPool } from './thread.ts';
 
 const subject = { entries: [smallEntry()], strategy: 'swarm', fixed: {} } as const;

@@ -2,15 +2,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { adviceFor, agendaOf, registrationOf, scenariosOfAll } from '../../agenda/index.ts';
 import { writeBaseline } from '../../campaign/index.ts';
 import { type Agenda, type LeftOutItem, type Plan, selectedItem } from '../../core/index.ts';
 import { type Expansion, faultSupport } from '../../run/index.ts';
 import { agendaSubjectOf } from '../../run/plan/scenarios.ts';
 import { causesFailovers } from '../../scenarios/index.ts';
-import { makeFolder } from '../../test-resources.ts';
+import { planSimulated } from '../test-support/planning.ts';
 import type { RunFlags } from './options.ts';
-import { planSimulated } from './test-planning.ts';
 
 const folder = makeFolder();
 const warnings = vi.spyOn(process.stderr, 'write').mockReturnValue(true);

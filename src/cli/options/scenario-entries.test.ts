@@ -1,10 +1,10 @@
 import { afterAll, describe, expect, it } from 'vitest';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { planNameLengthMax } from '../../core/index.ts';
-import { makeFolder } from '../../test-resources.ts';
+import { planSimulated, plansOf, writeEntries } from '../test-support/planning.ts';
 import type { RunFlags } from './options.ts';
 import { planCampaign } from './plan-runs.ts';
 import { subjectWithoutPlans } from './subject.ts';
-import { planSimulated, plansOf, writeEntries } from './test-planning.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

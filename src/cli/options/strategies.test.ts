@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { strategyOfSeed, writeBaseline } from '../../campaign/index.ts';
-import { makeFolder } from '../../test-resources.ts';
+import { plansOf, writeEntries } from '../test-support/planning.ts';
 import type { RunFlags } from './options.ts';
 import { simStrategiesOf } from './strategies.ts';
 import { subjectWithoutPlans } from './subject.ts';
-import { plansOf, writeEntries } from './test-planning.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { writeBaseline } from '../../campaign/index.ts';
-import { makeFolder } from '../../test-resources.ts';
 import type { RunFlags } from './options.ts';
 import { planCampaign } from './plan-runs.ts';
 import { chooseCampaignWorld, subjectWithoutPlans } from './subject.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { RunPosition } from '../../campaign/index.ts';
-import { simulatedPlan } from '../../run/test-simulated.ts';
+import { simulatedPlan } from '../../run/test-support/simulated.ts';
 import { FindingLines, type FindingLinesOptions } from './finding-lines.ts';
 
 const run: RunPosition = { plan: { ...simulatedPlan, name: 'kv', seed: 7 }, number: 1, count: 1 };

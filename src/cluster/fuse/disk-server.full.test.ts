@@ -41,7 +41,7 @@ async function onDisk<Result>(body: string, fileSystem?: 'ext4'): Promise<Result
 
 describe.skipIf(canMountFuse() !== true && process.env['FAULTLINE_REQUIRE_PROGRAMS'] !== '1')('a FUSE disk', () => {
   it('gives the same results as the real file system for random operations', async () => {
-    const script = fileURLToPath(new URL('./test-operations.py', import.meta.url));
+    const script = fileURLToPath(new URL('./test-support/operations.py', import.meta.url));
     const seeds = Number(process.env['FUZZ_ROUNDS'] ?? 1) * 5;
     const counts: Record<string, number>[] = await onDisk(`
       const counts = [];
@@ -62,7 +62,7 @@ describe.skipIf(canMountFuse() !== true && process.env['FAULTLINE_REQUIRE_PROGRA
 
   // FUZZ_ROUNDS=15 makes 300 sequences that end in a power cut.
   it.skipIf(canMountImages() !== true)('keeps what ext4 guarantees through a power cut, and fails like ext4 when it is full', async () => {
-    const script = fileURLToPath(new URL('./test-ext4.py', import.meta.url));
+    const script = fileURLToPath(new URL('./test-support/ext4.py', import.meta.url));
     const count = Number(process.env['FUZZ_ROUNDS'] ?? 1) * 30;
     const body = `
       const env = { PATH: process.env.PATH + ':/usr/sbin:/sbin' };

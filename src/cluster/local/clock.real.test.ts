@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import net from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { deadline } from '../../test-wait.ts';
+import { deadline } from '../../../test/support/wait.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { watchLag } from './platform.ts';
 

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { deadline } from '../../../test/support/wait.ts';
 import type { LastingDiskRule } from '../../core/index.ts';
-import { deadline } from '../../test-wait.ts';
 import { createLocalClock } from './clock.ts';
 import { removeInside } from './guard.ts';
 import type { LocalNode } from './local-node.ts';
@@ -13,7 +13,7 @@ import { createNodeDisks, type NodeDisks } from './node-disks.ts';
 import { localCapabilities } from './platform.ts';
 import { ProcessTree } from './process-tree.ts';
 import { readStartTime } from './procfs.ts';
-import { completed } from './test-system.ts';
+import { completed } from './test-support/system.ts';
 
 /** Writes and syncs for ever, and prints for each sync how many milliseconds it took, or its error. */
 const program = `

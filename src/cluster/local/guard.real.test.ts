@@ -2,11 +2,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { LEAK, untilGone } from '../../test-wait.ts';
+import { LEAK, untilGone } from '../../../test/support/wait.ts';
 import { type Guard, startGuard } from './guard.ts';
 import { findProcessesOfRun, RUN_VARIABLE } from './process-tree.ts';
 import { readStartTime } from './procfs.ts';
-import { prepareTestGround, type TestGround } from './test-system.ts';
+import { prepareTestGround, type TestGround } from './test-support/system.ts';
 
 let ground: TestGround;
 const spawned: ChildProcess[] = [];
@@ -88,7 +88,7 @@ describe('the guard', () => {
       const runId = ownRunId(`killed-${signal}`);
       const script = `
       import { createLocalCluster } from './index.ts';
-      import { toySystem } from './test-system.ts';
+      import { toySystem } from './test-support/system.ts';
       import { resolveSystem } from '../../system/resolve.ts';
       const [runId, runFolder, guardProgram, nodeProgram] = process.argv.slice(2);
       const options = { runId, runFolder, system: resolveSystem(toySystem(nodeProgram)), nodes: ['n1', 'n2', 'n3'], seed: 1, readyTimeoutMs: 120000, guardProgram };

@@ -2,15 +2,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { deadline, LEAK } from '../../../test/support/wait.ts';
 import type { Connection, Json, NodeLaunch, Program, Reply, System, TraceItem } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
-import { deadline, LEAK } from '../../test-wait.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import type { NodeDeath } from '../cluster.ts';
 import { clocksOrFailing } from '../index.ts';
 import { createLocalCluster, type LocalCluster } from './index.ts';
 import { findProcessesOfRun } from './process-tree.ts';
 import { readThreadStates, readVariable } from './procfs.ts';
-import { completed, listeningPorts, prepareTestGround, type TestGround } from './test-system.ts';
+import { completed, listeningPorts, prepareTestGround, type TestGround } from './test-support/system.ts';
 
 let ground: TestGround;
 let runs = 0;

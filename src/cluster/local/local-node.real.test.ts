@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { deadline, LEAK } from '../../../test/support/wait.ts';
 import type { System } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
-import { deadline, LEAK } from '../../test-wait.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import type { LateStart, NodeDeath } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { noGuard } from './guard.ts';
@@ -11,7 +11,7 @@ import { createLocalNode, type LocalNode } from './local-node.ts';
 import { openNodeOutputs } from './log-file.ts';
 import { findProcessesOfRun } from './process-tree.ts';
 import { readThreadStates } from './procfs.ts';
-import { clockHeldUntil, completed, prepareTestGround, type TestGround } from './test-system.ts';
+import { clockHeldUntil, completed, prepareTestGround, type TestGround } from './test-support/system.ts';
 
 let ground: TestGround;
 let clock: LocalClock;

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { deadline } from '../../../test/support/wait.ts';
 import type { ClockRule } from '../../core/index.ts';
-import { deadline } from '../../test-wait.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { canSetClocks, createNodeClocks, type NodeClocks } from './node-clocks.ts';
-import { completed } from './test-system.ts';
+import { completed } from './test-support/system.ts';
 
 /** Prints the time of day, and how long the program has run according to the monotonic clock. */
 const program = 'setInterval(() => console.log(Date.now(), performance.now()), 5)';
@@ -68,7 +68,7 @@ describe.skipIf(!hasProgram('cc') || canSetClocks() !== true)('the clock of a ru
 
   it.each([-3_600_000, 3_600_000])('decides when absolute deadlines expire, with an offset of %i ms', async (offsetMs) => {
     const waits = join(folder, 'waits');
-    execFileSync('cc', ['-o', waits, fileURLToPath(new URL('./test-waits.c', import.meta.url)), '-pthread']);
+    execFileSync('cc', ['-o', waits, fileURLToPath(new URL('./test-support/waits.c', import.meta.url)), '-pthread']);
     await set({ offsetMs, driftPpm: 0 });
     const printed = execFileSync(waits, { env: clocks.variables('n1'), encoding: 'utf8', timeout: 120_000 });
     expect(printed.trim().split('\n')).toEqual(['cond', 'monotonic-cond', 'mutex', 'semaphore', 'sleep', 'timerfd']);

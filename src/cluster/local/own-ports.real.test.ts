@@ -3,9 +3,9 @@ import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { deadline, LEAK } from '../../../test/support/wait.ts';
 import type { Done, Listening, NodeLaunch, System } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
-import { deadline, LEAK } from '../../test-wait.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import type { NodeDeath } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { noGuard } from './guard.ts';
@@ -13,7 +13,7 @@ import { createLocalNode, type LocalNode } from './local-node.ts';
 import { openNodeOutputs } from './log-file.ts';
 import { createPortPool } from './ports.ts';
 import { findProcessesOfRun } from './process-tree.ts';
-import { clockHeldUntil } from './test-system.ts';
+import { clockHeldUntil } from './test-support/system.ts';
 
 /** Processes are found by it, also those of another checkout whose tests run now. */
 const runId = `run-own-ports-${process.pid}`;

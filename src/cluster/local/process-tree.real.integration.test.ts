@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { deadline, LEAK } from '../../test-wait.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { deadline, LEAK } from '../../../test/support/wait.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { canTrace, createDiskCalls } from './disk-faults.ts';
 import { sweepRun } from './guard.ts';
@@ -13,7 +13,7 @@ import { type NodeProcess, type SpawnOptions, spawnProcess } from './process.ts'
 import { continueTree, stopTrees } from './process-tree.ts';
 import { isStopped, readThreadStates, readTracers } from './procfs.ts';
 import { SharedMemory } from './shared-memory.ts';
-import { completed } from './test-system.ts';
+import { completed } from './test-support/system.ts';
 
 const runId = `run-process-tree-${process.pid}`;
 let folder: string;

@@ -2,7 +2,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { NodeId, System } from '../../core/index.ts';
 import { createLinkTable, type LinkTable } from '../../network/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import { createLocalClock } from './clock.ts';
 import { createPortPool } from './ports.ts';
 import { openProxies, type Proxies } from './proxies.ts';

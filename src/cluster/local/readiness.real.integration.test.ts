@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Json, NodeLaunch, Probe, System } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import { parseReadyLine } from '../index.ts';
 import { createLocalCluster, type LocalCluster } from './local-cluster.ts';
-import { prepareTestGround, type TestGround } from './test-system.ts';
+import { prepareTestGround, type TestGround } from './test-support/system.ts';
 
 describe('the ready line', () => {
   it('is read for its ports, whatever other fields it has', () => {

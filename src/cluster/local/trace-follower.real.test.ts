@@ -2,8 +2,8 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { deadline } from '../../../test/support/wait.ts';
 import type { TraceItem } from '../../core/index.ts';
-import { deadline } from '../../test-wait.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { followTraces, type TraceFollower } from './log-file.ts';
 

@@ -3,8 +3,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { debianPython, hasProgram } from '../../../nodes/test-programs.ts';
-import { makeFolder } from '../../test-resources.ts';
+import { debianPython, hasProgram } from '../../../nodes/test-support/programs.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { readSourceFile } from './error-handlers.ts';
 import { uncaughtErrorIn } from './uncaught-errors.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../../test-resources.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { WrittenData } from './written-data.ts';
 
 const folder = makeFolder();

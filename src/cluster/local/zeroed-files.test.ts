@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { makeFolder } from '../../test-resources.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
 import type { NodeLoss } from '../capabilities.ts';
 import type { DiskOwner } from './node-disks.ts';
 import { ZeroedFiles } from './zeroed-files.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultStep, LinkEnd } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import { trafficOf } from './traffic.ts';
 
 const when = { atMs: 0 };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSimulation } from '../../core/index.ts';
-import { createToy, drive, type Toy, type ToyAction } from './test-toy.ts';
+import { createToy, drive, type Toy, type ToyAction } from './test-support/toy.ts';
 
 /** Writes so many synced pieces of ten bytes to `file` of n1, and then goes on. */
 function fill(toy: Toy, pieces: number, next: () => void): void {

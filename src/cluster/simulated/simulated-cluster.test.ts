@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Connection, defaultSimulation } from '../../core/index.ts';
-import { createToy, drive } from './test-toy.ts';
+import { createToy, drive } from './test-support/toy.ts';
 
 const { network } = defaultSimulation;
 const toAll = (message: string) => (env: { peers: readonly string[]; send(to: string, message: string): void }) => {

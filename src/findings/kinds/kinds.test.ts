@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { checkHistory } from '../../../checkers/linearizability/index.ts';
-import { entry } from '../../../checkers/raft-safety/test-scenario.ts';
-import { clusterWithLeader, expectBroken } from '../../../checkers/raft-safety/test-scenario-cluster.ts';
+import { entry } from '../../../checkers/raft-safety/test-support/scenario.ts';
+import { clusterWithLeader, expectBroken } from '../../../checkers/raft-safety/test-support/scenario-cluster.ts';
 import type { ClientEvent, Finding } from '../../core/index.ts';
 import { describeFinding, findingOperations, nodeToBlame, otherFieldsOf, readLogsEvidence, weightOf } from '../index.ts';
 

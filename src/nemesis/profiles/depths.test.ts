@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { isMet, outagesWithin } from '../../core/index.ts';
-import { link, ScriptedRun, service } from '../test-scripted-run.ts';
+import { link, ScriptedRun, service } from '../test-support/scripted-run.ts';
 import { independentGroups, longerOutageGoals } from './depths.ts';
 import { serviceRounds } from './service-rounds.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { isMet } from '../../core/index.ts';
 import { onlyWhile } from '../combinators.ts';
-import { ScriptedRun } from '../test-scripted-run.ts';
+import { ScriptedRun } from '../test-support/scripted-run.ts';
 import { failoverCases, failoverRounds } from './failovers.ts';
 
 const all = ['delay', 'hold', 'kill-all', 'power-cut-all'];

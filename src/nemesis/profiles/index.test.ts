@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, isMet } from '../../core/index.ts';
-import { ScriptedRun, service } from '../test-scripted-run.ts';
+import { ScriptedRun, service } from '../test-support/scripted-run.ts';
 import { chooseFaults } from './index.ts';
 
 const db = service('db');

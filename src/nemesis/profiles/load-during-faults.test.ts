@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { inject } from '../../core/index.ts';
-import { ScriptedRun } from '../test-scripted-run.ts';
+import { ScriptedRun } from '../test-support/scripted-run.ts';
 import { loadDuringFaults } from './load-during-faults.ts';
 
 it.each([

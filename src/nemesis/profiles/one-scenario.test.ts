@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClientsView, FullScenario, Ms } from '../../core/index.ts';
 import { ReplicaReports } from '../replica-reports.ts';
 import type { RunView } from '../run-view.ts';
-import { ScriptedRun } from '../test-scripted-run.ts';
+import { ScriptedRun } from '../test-support/scripted-run.ts';
 import { oneScenario } from './one-scenario.ts';
 
 const WRITE_GAP_MS: Ms = 10;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { link, ScriptedRun, service } from '../test-scripted-run.ts';
+import { link, ScriptedRun, service } from '../test-support/scripted-run.ts';
 import { pacedFaults } from './paced-faults.ts';
 
 const db = service('db');

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { defined } from '../../core/index.ts';
-import { link, ScriptedRun, service } from '../test-scripted-run.ts';
+import { link, ScriptedRun, service } from '../test-support/scripted-run.ts';
 import { serviceRounds } from './service-rounds.ts';
 
 const db = service('db');

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { triggerRole, unroll } from '../../core/index.ts';
 import { checkSchedule } from '../check-schedule.ts';
+import { fiveKills, fiveNodes, nothingKept, raftSupport, wrappedKills } from '../test-support/requests.ts';
 import { ambush } from './ambush.ts';
 import { latestStartOf } from './steps.ts';
 import type { SwarmRequest } from './swarm-request.ts';
-import { fiveKills, fiveNodes, nothingKept, raftSupport, wrappedKills } from './test-requests.ts';
 
 it('lets messages start some faults, no later than they were due', () => {
   const plans = wrappedKills(ambush);

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { damagedBy, unroll } from '../../core/index.ts';
+import { fiveKills, wrappedKills } from '../test-support/requests.ts';
 import { backgroundFaults } from './background-faults.ts';
 import { inOrder, stepStartMs } from './steps.ts';
-import { fiveKills, wrappedKills } from './test-requests.ts';
 
 it('adds other kinds of fault to about half of the plans, and keeps the given ones', () => {
   const plans = wrappedKills(backgroundFaults).filter((steps) => steps.length > 5);

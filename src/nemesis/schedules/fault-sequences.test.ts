@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, unroll } from '../../core/index.ts';
+import { raftSupport, seeds, swarmRequest } from '../test-support/requests.ts';
 import { faultSequences } from './fault-sequences.ts';
 import { latestStartOf } from './steps.ts';
 import type { SwarmRequest } from './swarm-request.ts';
-import { raftSupport, seeds, swarmRequest } from './test-requests.ts';
 
 function draw(changes: Partial<SwarmRequest> = {}): FaultStep[][] {
   const plans = seeds.map((seed) => unroll(faultSequences.run(swarmRequest(seed, changes))));

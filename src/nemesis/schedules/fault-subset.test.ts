@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { unroll } from '../../core/index.ts';
+import { nothingKept, seeds, swarmRequest } from '../test-support/requests.ts';
 import { faultSubset } from './fault-subset.ts';
 import type { KeptFaults, SwarmRequest } from './swarm-request.ts';
-import { nothingKept, seeds, swarmRequest } from './test-requests.ts';
 
 function kindsOf(seed: number, changes: Partial<SwarmRequest> = {}): Set<string> {
   const steps = unroll(faultSubset.run(swarmRequest(seed, changes)));

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { checkSchedule } from '../check-schedule.ts';
+import { fiveNodes, seeds, sequenceSteps } from '../test-support/requests.ts';
 import { interruptedCatchUp } from './interrupted-catch-up.ts';
-import { fiveNodes, seeds, sequenceSteps } from './test-requests.ts';
 
 it('slows a node down when it returns, and starts a fault at one of its messages', () => {
   for (const seed of seeds) {

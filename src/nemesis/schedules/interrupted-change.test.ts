@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { raftSupport, seeds, sequenceSteps } from '../test-support/requests.ts';
 import { interruptedChange } from './interrupted-change.ts';
-import { raftSupport, seeds, sequenceSteps } from './test-requests.ts';
 
 it('interrupts an action of the operator, or its undoing, at a message', () => {
   const interrupted = new Set<string | undefined>();

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, inject, type Script, unroll } from '../../core/index.ts';
+import { fiveKills, seeds, swarmRequest, wrappedKills } from '../test-support/requests.ts';
 import { lastingFaults } from './lasting-faults.ts';
 import { stepStartMs } from './steps.ts';
-import { fiveKills, seeds, swarmRequest, wrappedKills } from './test-requests.ts';
 
 function countLasting(steps: readonly FaultStep[]): number {
   return steps.filter((step) => stepStartMs(step) + (step.forMs ?? 0) === 20_000).length;

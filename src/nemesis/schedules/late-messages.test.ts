@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, type Ms, unroll } from '../../core/index.ts';
+import { nothingKept, seeds, swarmRequest } from '../test-support/requests.ts';
 import { lateMessages } from './late-messages.ts';
 import type { SwarmRequest } from './swarm-request.ts';
-import { nothingKept, seeds, swarmRequest } from './test-requests.ts';
 
 function draw(atMs: Ms, changes: Partial<SwarmRequest> = {}): FaultStep[] {
   const requests = seeds.map((seed) => ({ ...swarmRequest(seed, changes), atMs }));

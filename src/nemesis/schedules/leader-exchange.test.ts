@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { checkSchedule } from '../check-schedule.ts';
+import { fiveNodes, seeds, sequenceSteps } from '../test-support/requests.ts';
 import { leaderExchange } from './leader-exchange.ts';
 import { stepStartMs } from './steps.ts';
-import { fiveNodes, seeds, sequenceSteps } from './test-requests.ts';
 
 it('takes the leader away at the instant at which a partitioned node returns', () => {
   for (const seed of seeds) {

@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { etcd } from '../../../nodes/adapters/etcd/system.ts';
 import { type FaultStep, fromSteps, unroll } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import { checkSchedule } from '../check-schedule.ts';
 import { supportOf } from '../fault-needs.ts';
+import { drawSchedule } from '../test-support/requests.ts';
 import { maintenance } from './maintenance.ts';
-import { drawSchedule } from './test-requests.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 const support = supportOf(resolved(etcd), { can: () => true, separateDisks: () => true });

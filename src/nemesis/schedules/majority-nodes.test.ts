@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { raft } from '../../../nodes/raft/system.ts';
 import type { CorePlan, FaultStep, ResolvedSystem } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
+import { fiveNodes, seeds } from '../test-support/requests.ts';
 import { drawMajority } from './majority-nodes.ts';
-import { fiveNodes, seeds } from './test-requests.ts';
 
 function draw(system: ResolvedSystem, faults: readonly FaultStep[] = []): CorePlan[] {
   const cluster = { nodes: fiveNodes, config: system.config };

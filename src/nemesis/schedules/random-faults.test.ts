@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type FaultStep, faultKinds, randomFaults } from '../../core/index.ts';
 import { checkSchedule } from '../check-schedule.ts';
-import { drawSchedule } from './test-requests.ts';
+import { drawSchedule } from '../test-support/requests.ts';
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const smoke = ['partition-halves', 'partition-leader', 'kill-leader', 'pause', 'power-cut', 'power-cut-majority', 'power-cut-all', 'delay'];

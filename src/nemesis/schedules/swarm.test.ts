@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { unrollWithResult } from '../../core/index.ts';
+import { seeds, swarmRequest } from '../test-support/requests.ts';
 import { latestStartOf, stepStartMs } from './steps.ts';
 import { swarm } from './swarm.ts';
-import { seeds, swarmRequest } from './test-requests.ts';
 
 it('returns its faults also with the times that ambushes replaced', () => {
   let replacedCount = 0;

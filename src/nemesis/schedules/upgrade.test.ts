@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, type NodeId, unroll } from '../../core/index.ts';
+import { fiveNodes, seeds } from '../test-support/requests.ts';
 import { stepStartMs } from './steps.ts';
-import { fiveNodes, seeds } from './test-requests.ts';
 import { upgrade } from './upgrade.ts';
 
 function draw(seed: number, nodes: readonly NodeId[] = fiveNodes): FaultStep[] {

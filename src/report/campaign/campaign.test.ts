@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { RunSummary } from '../../core/index.ts';
 import { shortenToTitle, textAfterTitle, withStories } from '../result/index.ts';
 import { formatRuns } from '../terminal/index.ts';
-import { makeCampaign, manyRuns } from '../test-runs/index.ts';
+import { makeCampaign, manyRuns } from '../test-support/runs/index.ts';
 import { type CampaignDocument, describeCampaign } from '../words/index.ts';
 import { type CampaignPage, collectCampaign, RunList } from './index.ts';
 import { RUNS_LISTED_MAX } from './run-list.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep, HistoryEvent, TraceEvent } from '../../core/index.ts';
-import { makeRun, observationsOf } from '../test-runs/index.ts';
+import { makeRun, observationsOf } from '../test-support/runs/index.ts';
 import { absent, collectReport, outcomeCodes, type ReportData } from './index.ts';
 import { boundJson, shorten } from './report-data.ts';
 

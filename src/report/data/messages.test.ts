@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep, HistoryEvent, TraceEvent } from '../../core/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { collectReport, type MessageColumns, type MessageOutcome, messageOutcomeCodes } from './index.ts';
 
 const base = makeRun({ operationCount: 10, outcome: 'pass' });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { HistoryEvent } from '../../core/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { collectReport } from './index.ts';
 
 const base = makeRun({ operationCount: 10, outcome: 'pass' });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type TraceEvent, TraceLines } from '../../core/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { collectReport } from './index.ts';
 import { type ScannedEvent, scanOf, type TraceTexts } from './trace-scan.ts';
 

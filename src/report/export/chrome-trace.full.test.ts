@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { recordedSource, sourceFrom, sourceOf, written } from '../test-support/source.ts';
 import { CHROME_MESSAGES_MAX, writeChromeTrace } from './chrome-trace.ts';
-import { recordedSource, sourceFrom, sourceOf, written } from './test-source.ts';
 
 interface ChromeEvent {
   readonly ph: string;

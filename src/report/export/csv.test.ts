@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HistoryEvent } from '../../core/index.ts';
+import { sourceFrom, sourceOf, written } from '../test-support/source.ts';
 import { writeCsv } from './csv.ts';
-import { sourceFrom, sourceOf, written } from './test-source.ts';
 
 const hostile = `=HYPERLINK("http://x","y"),</script><img src=x onerror=1>\r\n\u0000\ud800${'x'.repeat(1_000_000)}`;
 

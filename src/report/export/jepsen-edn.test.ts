@@ -2,8 +2,8 @@ import { parseHistory } from 'porcupine-wasm';
 import { describe, expect, it } from 'vitest';
 import { checkHistory } from '../../../checkers/index.ts';
 import { type HistoryEvent, isClientEvent } from '../../core/index.ts';
+import { recordedSource, sourceFrom, sourceOf, written } from '../test-support/source.ts';
 import { writeJepsenEdn } from './jepsen-edn.ts';
-import { recordedSource, sourceFrom, sourceOf, written } from './test-source.ts';
 
 const plan = sourceOf({ operationCount: 2, outcome: 'pass' }).plan;
 const exported = (events: readonly HistoryEvent[]) => written(writeJepsenEdn, sourceFrom(plan, events, [])).text;

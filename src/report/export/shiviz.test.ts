@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { recordedSource, sourceFrom, sourceOf, written } from '../test-support/source.ts';
 import { deliveriesOf } from './export-source.ts';
 import { writeShiviz } from './shiviz.ts';
-import { recordedSource, sourceFrom, sourceOf, written } from './test-source.ts';
 
 interface LogEvent {
   readonly event: string;

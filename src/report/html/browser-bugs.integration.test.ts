@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import type { BugTable } from '../../core/index.ts';
-import { hasBrowser } from '../../test-browser.ts';
-import { useBugs } from './test-browser.ts';
+import { useBugs } from '../test-support/browser.ts';
 
 const table: BugTable = {
   format: 1,

@@ -1,8 +1,8 @@
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
-import { hasBrowser } from '../../test-browser.ts';
-import { makeCampaign, manyRuns } from '../test-runs/index.ts';
-import { useCampaigns } from './test-browser.ts';
+import { hasBrowser } from '../../../test/support/browser.ts';
+import { useCampaigns } from '../test-support/browser.ts';
+import { makeCampaign, manyRuns } from '../test-support/runs/index.ts';
 
 const hostile = `</script><img src=x onerror="document.title='stolen'"><a href="javascript:alert(1)">k</a>\u0001\u202e\ud800${'x'.repeat(2000)}`;
 const rows = (page: Page) => page.locator('.runs tbody tr');

@@ -1,12 +1,12 @@
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import type { Finding } from '../../core/index.ts';
-import { hasBrowser } from '../../test-browser.ts';
 import { collectReport, type ReportSource } from '../data/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { shown, usePages } from '../test-support/browser.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { explainOutcome } from '../words/index.ts';
 import { renderReport } from './render.ts';
-import { shown, usePages } from './test-browser.ts';
 
 const scenario = { name: 'lagging-follower', description: 'It needs `timing`, and <b>votes</b>.' };
 const stack = ['Error: the log is too short', '    at truncate (log.js:1:1)'];

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import type { CrashFinding } from '../../core/index.ts';
-import { hasBrowser } from '../../test-browser.ts';
+import { usePages } from '../test-support/browser.ts';
 import { summarizeCrashSearch } from '../words/index.ts';
 import { renderCrashSearch } from './render.ts';
-import { usePages } from './test-browser.ts';
 
 const finding: CrashFinding = {
   rule: 'missing-fsync',

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { runCli } from '../../../test/e2e/support/test-cli.ts';
-import { hasBrowser } from '../../test-browser.ts';
-import { makeFolder } from '../../test-resources.ts';
-import { usePages } from './test-browser.ts';
+import { runCli } from '../../../test/e2e/support/cli.ts';
+import { hasBrowser } from '../../../test/support/browser.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
+import { usePages } from '../test-support/browser.ts';
 
 type Call = readonly [process: number, f: string, key: string, value: string | null];
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { hasBrowser } from '../../test-browser.ts';
-import { useBrowser } from './test-browser.ts';
+import { hasBrowser } from '../../../test/support/browser.ts';
+import { useBrowser } from '../test-support/browser.ts';
 
 describe.skipIf(!hasBrowser())("a checker's lanes", () => {
   const open = useBrowser();

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import type { Finding } from '../../core/index.ts';
-import { hasBrowser } from '../../test-browser.ts';
 import { collectReport, type ReportSource } from '../data/index.ts';
-import { makeLongRun, makeRun } from '../test-runs/index.ts';
+import { shown, usePages } from '../test-support/browser.ts';
+import { makeLongRun, makeRun } from '../test-support/runs/index.ts';
 import { renderReport } from './render.ts';
-import { shown, usePages } from './test-browser.ts';
 
 describe.skipIf(!hasBrowser())('the page of a run with many faults', () => {
   const openPage = usePages('run');

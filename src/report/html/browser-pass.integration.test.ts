@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import { goal, storedDataGoals } from '../../core/index.ts';
-import { hasBrowser } from '../../test-browser.ts';
 import { collectReport } from '../data/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { usePages } from '../test-support/browser.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { renderReport } from './render.ts';
-import { usePages } from './test-browser.ts';
 
 describe.skipIf(!hasBrowser())('the page of a pass', () => {
   const openPage = usePages('run');

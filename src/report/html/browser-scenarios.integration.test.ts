@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import type { ScenarioResult } from '../../core/index.ts';
-import { hasBrowser } from '../../test-browser.ts';
 import { collectReport } from '../data/index.ts';
-import { makeCampaign, makeRun, scenarioRuns } from '../test-runs/index.ts';
+import { shown, useCampaigns, usePages } from '../test-support/browser.ts';
+import { makeCampaign, makeRun, scenarioRuns } from '../test-support/runs/index.ts';
 import { renderReport } from './render.ts';
-import { shown, useCampaigns, usePages } from './test-browser.ts';
 
 describe.skipIf(!hasBrowser())('the page of a run', () => {
   const open = usePages('run');

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import { type FaultReport, goal } from '../../core/index.ts';
-import { hasBrowser } from '../../test-browser.ts';
 import { collectReport } from '../data/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { shown, usePages } from '../test-support/browser.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { renderReport } from './render.ts';
-import { shown, usePages } from './test-browser.ts';
 
 function longRun() {
   const source = makeRun({ operationCount: 200, outcome: 'violation' });

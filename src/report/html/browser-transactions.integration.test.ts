@@ -2,15 +2,15 @@ import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
 import { checkers } from '../../../checkers/index.ts';
 import { checkTransactions } from '../../../checkers/transactions/index.ts';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import type { Checker, CheckerResult, DependencyView, TransactionsEvidence } from '../../core/index.ts';
 import { openCheckers } from '../../run/checks/open-checkers.ts';
-import { hasBrowser } from '../../test-browser.ts';
 import { collectReport, type ReportData } from '../data/index.ts';
 import { stepsOfFindings } from '../story/story.ts';
 import { findingLines, formatVerdict } from '../terminal/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { type Opening, usePages } from '../test-support/browser.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { renderHistories, renderReport } from './render.ts';
-import { type Opening, usePages } from './test-browser.ts';
 
 /** A run of `count` concurrent transactions, each of which misses the append of its neighbour. */
 function writeSkew(count: number, keyOf = (i: number) => `k${i}`) {

@@ -1,12 +1,12 @@
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
-import { hasBrowser } from '../../test-browser.ts';
+import { hasBrowser } from '../../../test/support/browser.ts';
 import { collectReport } from '../data/index.ts';
 import { openRun } from '../story/run.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { shown, useBrowser } from '../test-support/browser.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { yOfNode } from './page/timeline/draw-messages.ts';
 import { layoutFor, layoutForLoad, wholeRun, xOf } from './page/timeline/layout.ts';
-import { shown, useBrowser } from './test-browser.ts';
 
 describe.skipIf(!hasBrowser())('the time axis in a browser', () => {
   const open = useBrowser();

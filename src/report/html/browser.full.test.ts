@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { hasBrowser } from '../../test-browser.ts';
-import { shown, useBrowser } from './test-browser.ts';
+import { hasBrowser } from '../../../test/support/browser.ts';
+import { shown, useBrowser } from '../test-support/browser.ts';
 
 const hostile = `</script><img src=x onerror="document.title='stolen'">\u0001\u202e\ud800${'x'.repeat(1_000_000)}`;
 

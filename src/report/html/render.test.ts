@@ -2,7 +2,7 @@ import { gunzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { buildTemplate } from '../../../scripts/report-pages.mjs';
 import { collectReport, columnNames, messageColumnNames, type ReportData } from '../data/index.ts';
-import { makeRun, type TestRun } from '../test-runs/index.ts';
+import { makeRun, type TestRun } from '../test-support/runs/index.ts';
 import { decodePayload, encodePayload } from './payload.ts';
 import { renderReport } from './render.ts';
 

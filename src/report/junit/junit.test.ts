@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { GateResult } from '../../core/index.ts';
 import { renderJunit } from '../junit.ts';
-import { hostileText, makeCampaign } from '../test-runs/index.ts';
-import { readJunit } from './test-junit-schema.ts';
+import { readJunit } from '../test-support/junit-schema.ts';
+import { hostileText, makeCampaign } from '../test-support/runs/index.ts';
 
 const limit = (state: GateResult['state']): GateResult => ({
   limit: 'p99',

@@ -6,7 +6,7 @@ import { renderAnnotations } from '../github.ts';
 import { renderJunit } from '../junit.ts';
 import { renderMarkdown } from '../markdown.ts';
 import { formatRuns, formatVerdict } from '../terminal/index.ts';
-import { makeCampaign, makeRun } from '../test-runs/index.ts';
+import { makeCampaign, makeRun } from '../test-support/runs/index.ts';
 import { playedScenarios, problemsOf, tellFindings } from './index.ts';
 
 const { plan, verdict: base } = makeRun({ operationCount: 20, outcome: 'violation' });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Json } from '../../core/index.ts';
 import { collectReport } from '../data/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { describeEffect } from './effects.ts';
 
 const broken = [{ from: 'api', to: 'db', connections: 3, requestsOpen: 3, repliesLost: 2 }];

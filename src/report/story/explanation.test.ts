@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { collectReport } from '../data/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { sceneOf } from './explanation.ts';
 import { openRun } from './run.ts';
 

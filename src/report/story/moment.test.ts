@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep, HistoryEvent, NodeObservation } from '../../core/index.ts';
 import { collectReport } from '../data/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { openRun, type Run } from './run.ts';
 import { faultClause, faultsDuring, list, nodeSentence } from './story.ts';
 

@@ -1,10 +1,10 @@
 /** An explanation is a proof: the operations that its steps print contradict each other by themselves. */
 import { expect, test } from 'vitest';
 import { checkHistory } from '../../../checkers/linearizability/index.ts';
-import { recordAsyncStore } from '../../../checkers/linearizability/test-async-store.ts';
+import { recordAsyncStore } from '../../../checkers/linearizability/test-support/async-store.ts';
 import { type ClientEvent, type Finding, type Json, type OperationRecord, pairOperations } from '../../core/index.ts';
 import { collectReport } from '../data/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { formatSeconds } from '../words/index.ts';
 import { openRun } from './run.ts';
 import { describeCall, storyOf } from './story.ts';

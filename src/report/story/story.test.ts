@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep, Finding, HistoryEvent } from '../../core/index.ts';
 import { collectReport } from '../data/index.ts';
-import { makeRun } from '../test-runs/index.ts';
+import { makeRun } from '../test-support/runs/index.ts';
 import { openRun } from './run.ts';
 import { storyOf } from './story.ts';
 

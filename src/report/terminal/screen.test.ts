@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Finding, RunVerdict } from '../../core/index.ts';
 import { tellFindings } from '../result/index.ts';
-import { makeCampaign, makeRun } from '../test-runs/index.ts';
+import { makeCampaign, makeRun } from '../test-support/runs/index.ts';
 import { type CampaignReport, formatCampaign, formatRuns, formatVerdict, type TerminalOptions, wrapText } from './index.ts';
 
 const { verdict: base } = makeRun({ operationCount: 100, outcome: 'violation' });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Outcome } from '../../core/index.ts';
-import { hostileText, makeCampaign, makeRun } from '../test-runs/index.ts';
+import { hostileText, makeCampaign, makeRun } from '../test-support/runs/index.ts';
 import {
   type CampaignReport,
   colorsWanted,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Finding, JsonObject, RunVerdict } from '../../core/index.ts';
-import { anyCharacter } from '../../core/test-characters.ts';
+import { anyCharacter } from '../../core/test-support/characters.ts';
 import { describeClientLoss, describeFinding, describeLoss, findingsInOrder, leadingFinding } from '../../findings/index.ts';
 import {
   checkerReason,

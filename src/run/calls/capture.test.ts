@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../../test-resources.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
 import { Capture, recordKinds } from './capture.ts';
 
 const { path, remove } = makeFolder('faultline-capture-');

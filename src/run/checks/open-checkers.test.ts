@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckContext, Checker, CheckerResult, CheckerSession, Finding, HistoryEvent } from '../../core/index.ts';
-import { simulatedPlan } from '../test-simulated.ts';
+import { simulatedPlan } from '../test-support/simulated.ts';
 import { openCheckers } from './open-checkers.ts';
 
 const valid: CheckerResult = { verdict: 'valid', findings: [] };

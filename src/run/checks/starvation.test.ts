@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { CheckerResult, Finding, HistoryEvent, RunVerdict, Span } from '../../core/index.ts';
-import { raftSmokePlan } from '../plan/test-plan.ts';
 import { buildVerdict } from '../record/verdict.ts';
+import { raftSmokePlan } from '../test-support/plan.ts';
 import { type RunTimes, starvationOf } from './starvation.ts';
 
 const seconds = (from: number, to: number): Span => ({ fromMs: from * 1000, toMs: to * 1000 });

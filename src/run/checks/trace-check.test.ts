@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Finding, Host, JsonObject, Link, SentFrame, SimulatedLaunch, System, TraceEvent } from '../../core/index.ts';
-import { flat, resolved } from '../../system/test-resolve.ts';
-import { runPlan, simulatedPlan } from '../test-simulated.ts';
+import { flat, resolved } from '../../system/test-support/resolve.ts';
+import { runPlan, simulatedPlan } from '../test-support/simulated.ts';
 import { TraceCheck } from './trace-check.ts';
 
 type Sent = readonly [Link, SentFrame];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { AttemptResult, Operation, ScriptedOperation } from '../../core/index.ts';
-import { ScriptedSystem } from './test-script.ts';
+import { ScriptedSystem } from '../test-support/script.ts';
 
 const write: Operation = { f: 'put', key: 'k', value: 'v', readOnly: false };
 const read: Operation = { f: 'get', key: 'k', value: null, readOnly: true };

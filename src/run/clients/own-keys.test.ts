@@ -21,9 +21,9 @@ import {
 } from '../../core/index.ts';
 import { builtInSystems, workloads } from '../../registry/index.ts';
 import { workloadNamed } from '../plan/systems.ts';
+import { VirtualClock } from '../test-support/script.ts';
 import { operationDraw } from './load-source.ts';
 import { changesAllKeys, ownKeysWrapper, whyNotOwnKeys } from './own-keys.ts';
-import { VirtualClock } from './test-script.ts';
 
 const keyPrefix = 'fl0123456789_';
 const builtIn = (name: string): ResolvedSystem => builtInSystems.get(name) ?? expect.unreachable();

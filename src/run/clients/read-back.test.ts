@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type FaultStep, isReadBack, type Plan, pairOperations } from '../../core/index.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { extractClientScript } from '../record/write-report.ts';
-import { clientEventsIn, runPlan, simulatedPlan } from '../test-simulated.ts';
+import { clientEventsIn, runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 function run(workload: string, checker = 'linearizability', faults: FaultStep[] = [], mix = {}) {
   const plan: Plan = {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Clock, JsonObject, Plan, TraceEvent } from '../../core/index.ts';
-import { runPlan, simulatedPlan } from '../test-simulated.ts';
+import { runPlan, simulatedPlan } from '../test-support/simulated.ts';
 import { Activity } from './activity.ts';
 
 /** A partition of n1 has just ended, and n1, n2 and n3 have applied this many entries. */

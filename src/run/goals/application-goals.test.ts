@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { describeUntested, type FaultReport, type FaultStep, openGoals, type Plan } from '../../core/index.ts';
-import { raftSmokePlan } from '../plan/test-plan.ts';
+import { raftSmokePlan } from '../test-support/plan.ts';
 import { connectTimeoutGoals } from './application-goals.ts';
 
 const when = { atMs: 0 };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { describeUntested } from '../../core/index.ts';
-import { raftSmokePlan } from '../plan/test-plan.ts';
+import { raftSmokePlan } from '../test-support/plan.ts';
 import { unseenLinkGoals } from './cluster-goals.ts';
 
 it('names resets as not tested if the links of a cluster are not seen', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { withoutMinOk } from '../../campaign/shrink/plan-edits.ts';
 import { type HistoryEvent, openGoals, type Plan } from '../../core/index.ts';
-import { clientEventsIn, runPlan, simulatedPlan } from '../test-simulated.ts';
+import { clientEventsIn, runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 /** Its time limit is enough for about 30 operations. */
 const slow: Plan = { ...simulatedPlan, load: { ...simulatedPlan.load, ratePerSecond: 10 } };

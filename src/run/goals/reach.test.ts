@@ -5,10 +5,10 @@ import type { AttemptResult, CheckerResult, FaultReport, HistoryEvent, Operation
 import { findingsInOrder } from '../../findings/index.ts';
 import { withSilentNodes } from '../checks/silent-nodes.ts';
 import { ClientRoutes } from '../clients/client-routes.ts';
-import { ScriptedSystem } from '../clients/test-script.ts';
 import { readEverywhere } from '../phases/final-reads.ts';
 import { describeValues } from '../phases/statuses.ts';
-import { simulatedPlan } from '../test-simulated.ts';
+import { ScriptedSystem } from '../test-support/script.ts';
+import { simulatedPlan } from '../test-support/simulated.ts';
 import { reachGoals } from './reach.ts';
 
 const whyNodesUntested = (...of: Parameters<typeof reachGoals>) => reachGoals(...of).find(({ required }) => required)?.lack;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultStep } from '../../core/index.ts';
-import { runPlan, simulatedPlan } from '../test-simulated.ts';
+import { runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 const faults = [1, 2, 3, 4].map(
   (number): FaultStep => ({ id: `f${number}`, kind: 'pause', target: ['n1'], when: { atMs: 600 * number }, forMs: 400 }),

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isJsonObject, type Json, type Plan, type System } from '../../core/index.ts';
-import { flat, resolved } from '../../system/test-resolve.ts';
-import { runPlan, simulatedPlan } from '../test-simulated.ts';
+import { flat, resolved } from '../../system/test-support/resolve.ts';
+import { runPlan, simulatedPlan } from '../test-support/simulated.ts';
 import { Backlog } from './backlog.ts';
 
 describe('a backlog', () => {

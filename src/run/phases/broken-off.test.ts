@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { FaultStep, HistoryEvent, Plan } from '../../core/index.ts';
 import { createRun } from '../../store/index.ts';
 import { readBrokenOff, rebuildReport, recheckRun } from '../recheck-run.ts';
-import { phasesOf, runPlan, simulatedPlan } from '../test-simulated.ts';
+import { phasesOf, runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-broken-off-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

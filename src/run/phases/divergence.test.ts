@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { type FaultStep, type Host, isClientEvent, type Plan, type SimulatedLaunch } from '../../core/index.ts';
 import { resolvePlan } from '../plan/expand.ts';
 import type { SimulatedRun } from '../simulated-run.ts';
-import { clientEventsIn, simulatedPlan } from '../test-simulated.ts';
-import { runWithHosts } from './test-hosts.ts';
+import { runWithHosts } from '../test-support/hosts.ts';
+import { clientEventsIn, simulatedPlan } from '../test-support/simulated.ts';
 
 const plan: Plan = {
   ...simulatedPlan,

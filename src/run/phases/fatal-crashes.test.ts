@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { type Host, isMet, type Plan, type SimulatedLaunch } from '../../core/index.ts';
 import { stoppedOnViolation } from '../record/load-watch.ts';
 import type { SimulatedRun } from '../simulated-run.ts';
-import { phasesOf, simulatedPlan } from '../test-simulated.ts';
-import { runWithHosts } from './test-hosts.ts';
+import { runWithHosts } from '../test-support/hosts.ts';
+import { phasesOf, simulatedPlan } from '../test-support/simulated.ts';
 
 const plan: Plan = { ...simulatedPlan, edition: 2, phases: { ...simulatedPlan.phases, safetyMs: 2000, coreMs: 0 } };
 const known = [{ checker: 'crashes', reason: 'filed' }];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { service } from '../../nemesis/test-scripted-run.ts';
+import { service } from '../../nemesis/test-support/scripted-run.ts';
 import { feedersOf } from './feeders.ts';
 
 const services = [

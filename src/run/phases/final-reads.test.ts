@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Host, isClientEvent, type NodeId, type Plan, type SimulatedLaunch, type System } from '../../core/index.ts';
-import { flat, resolved } from '../../system/test-resolve.ts';
-import { clientEventsIn, runPlan, simulatedPlan } from '../test-simulated.ts';
+import { flat, resolved } from '../../system/test-support/resolve.ts';
+import { clientEventsIn, runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 const killed = (target: NodeId): Plan => ({
   ...simulatedPlan,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep, Plan, System } from '../../core/index.ts';
-import { flat, resolved } from '../../system/test-resolve.ts';
-import { phasesOf, runPlan, simulatedPlan } from '../test-simulated.ts';
-import { runWithHosts } from './test-hosts.ts';
+import { flat, resolved } from '../../system/test-support/resolve.ts';
+import { runWithHosts } from '../test-support/hosts.ts';
+import { phasesOf, runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 const kill = (node: string, atMs: number): FaultStep => ({ id: `kill-${node}`, kind: 'kill', target: [node], when: { atMs }, forMs: 300 });
 const killed: Plan = { ...simulatedPlan, faults: [kill('n2', 500)], core: { stops: [], cuts: [] } };

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { raft } from '../../../nodes/raft/system.ts';
 import { GRACE_FACTOR, type Json, type Plan } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
-import { raftSmokePlan } from '../plan/test-plan.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
+import { raftSmokePlan } from '../test-support/plan.ts';
 import type { NodeAnswers } from './final-reads.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import type { MajorityResult } from './majority-phase.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, parseLink } from '../../core/index.ts';
-import { service } from '../../nemesis/test-scripted-run.ts';
-import { raftSmokePlan } from '../plan/test-plan.ts';
+import { service } from '../../nemesis/test-support/scripted-run.ts';
+import { raftSmokePlan } from '../test-support/plan.ts';
 import { Outages } from './outages.ts';
 
 const services = [service('db'), service('api', 2, { needs: ['db'] }), service('web')];

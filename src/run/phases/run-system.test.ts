@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import type { NodeId, Plan, System } from '../../core/index.ts';
 import { withThrown } from '../../system/resolve.ts';
-import { flat, resolved } from '../../system/test-resolve.ts';
-import { runPlan, simulatedPlan } from '../test-simulated.ts';
+import { flat, resolved } from '../../system/test-support/resolve.ts';
+import { runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 const plan: Plan = { ...simulatedPlan, phases: { ...simulatedPlan.phases, coreMs: 0 } };
 const killed: Plan = { ...plan, faults: [{ id: 'f1', kind: 'kill', target: 'n1', when: { atMs: 500 }, forMs: 200 }] };

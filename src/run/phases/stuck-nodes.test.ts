@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultReport } from '../../core/index.ts';
-import { simulatedPlan } from '../test-simulated.ts';
+import { simulatedPlan } from '../test-support/simulated.ts';
 import { StuckNodes } from './stuck-nodes.ts';
 
 const partition: FaultReport = {

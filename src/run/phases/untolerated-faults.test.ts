@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultStep } from '../../core/index.ts';
-import { runPlan, simulatedPlan } from '../test-simulated.ts';
+import { runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 /** A Raft that tolerates no fault, and declares a much faster failover than it has. */
 function reportOf(step: FaultStep) {

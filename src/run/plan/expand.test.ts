@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { raft } from '../../../nodes/raft/system.ts';
-import { testEntry } from '../../campaign/explore/test-entry.ts';
+import { testEntry } from '../../campaign/test-support/entry.ts';
 import type { System } from '../../core/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import { directedEntry, expandEntry, overrideEntry } from './expand.ts';
 import { builtInSystems } from './systems.ts';
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { type DynamicFaultsPlan, type FaultStep, type Plan, possibleFaults } from '../../core/index.ts';
+import { raftSmokePlan } from '../test-support/plan.ts';
 import { systemOf } from './expand.ts';
 import { namesPowerCuts, needsPrivateMounts, withoutPowerCuts } from './power-cuts.ts';
 import { builtInSystems } from './systems.ts';
-import { raftSmokePlan } from './test-plan.ts';
 
 const cut: FaultStep = { id: 'f1', kind: 'power-cut', target: 'one', when: { atMs: 100 }, forMs: 50 };
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { redis } from '../../../nodes/adapters/redis/system.ts';
 import { majority } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import { resolved } from '../../system/test-resolve.ts';
+import { resolved } from '../../system/test-support/resolve.ts';
 import { buildPlan } from './expand.ts';
 
 const random = { kind: 'random', randomFaults: ['partition-isolate', 'kill'], intervalMs: 2000, durationMs: 1000 } as const;

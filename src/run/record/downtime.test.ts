@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultSpec, Plan } from '../../core/index.ts';
-import { runPlan, simulatedPlan } from '../test-simulated.ts';
+import { runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 /** The figures of a Raft that elects within 300 ms, under faults that last from 1 s to 4 s. */
 function figuresUnder(faults: readonly FaultSpec[], load: Partial<Plan['load']> = {}) {

@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { makeRun } from '../../report/test-runs/index.ts';
+import { makeFolder } from '../../../test/support/resources.ts';
+import { makeRun } from '../../report/test-support/runs/index.ts';
 import { openRun, runFiles } from '../../store/index.ts';
-import { makeFolder } from '../../test-resources.ts';
 import { logTimesOf, storedLogLines } from './log-times.ts';
 
 function storedRun(world: 'local' | 'simulated', log: string) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { simulatedPlan } from '../test-simulated.ts';
+import { simulatedPlan } from '../test-support/simulated.ts';
 import { findReachedLimit, type Usage } from './run-limits.ts';
 
 const MIB = 2 ** 20;

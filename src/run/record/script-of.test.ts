@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { HistoryEvent } from '../../core/index.ts';
-import { raftSmokePlan } from '../plan/test-plan.ts';
+import { raftSmokePlan } from '../test-support/plan.ts';
 import { extractClientScript } from './write-report.ts';
 
 const plan = { ...raftSmokePlan, load: { ...raftSmokePlan.load, concurrency: 2 } };

@@ -5,7 +5,7 @@ import { judgeGoals } from '../goals/goal.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { runGoals } from '../goals/run-goals.ts';
 import { directedEntry } from '../plan/expand.ts';
-import { raftSmokePlan } from '../plan/test-plan.ts';
+import { raftSmokePlan } from '../test-support/plan.ts';
 import { buildVerdict } from './verdict.ts';
 
 const checkVacuity = (...of: Parameters<typeof runGoals>) => judgeGoals(runGoals(...of), of[1], of[2].okDuringFaults);

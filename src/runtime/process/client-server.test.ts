@@ -2,8 +2,8 @@ import { Agent, request as httpRequest } from 'node:http';
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { deadline } from '../../../test/support/wait.ts';
 import type { Json, Request, Response } from '../../core/index.ts';
-import { deadline } from '../../test-wait.ts';
 import { ClientServer, MAX_BODY_BYTES } from './client-server.ts';
 
 const localhost = '127.0.0.1';

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { drawInteger } from '../../core/index.ts';
+import { type Folders, Promises, PromisingDisk } from '../test-support/promises.ts';
+import { stoppingCalls } from '../test-support/stops.ts';
 import { openDisk } from './disk.ts';
 import { restoreDurable } from './restore.ts';
-import { type Folders, Promises, PromisingDisk } from './test-promises.ts';
-import { stoppingCalls } from './test-stops.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-restore-'));
 let folderCount = 0;

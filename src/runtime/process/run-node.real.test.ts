@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { deadline } from '../../../test/support/wait.ts';
 import { isJsonObject, type JsonObject } from '../../core/index.ts';
-import { deadline } from '../../test-wait.ts';
+import { parsePrometheus } from '../test-support/prometheus.ts';
 import { restoreDurable } from './restore.ts';
 import type { ReadyLine } from './run-node.ts';
-import { parsePrometheus } from './test-prometheus.ts';
 
 /** A counter: each `POST /add` is one durable byte, and is sent to the peers. */
 const counterProgram = `

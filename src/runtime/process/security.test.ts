@@ -4,10 +4,10 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { deadline } from '../../test-wait.ts';
+import { deadline } from '../../../test/support/wait.ts';
+import { createTestAuthority, type TestAuthority } from '../test-support/certificates.ts';
 import { ClientServer } from './client-server.ts';
 import { MAX_HANDSHAKES, type NodeTls, readClientToken, readTls } from './security.ts';
-import { createTestAuthority, type TestAuthority } from './test-certificates.ts';
 import { createTransport, type Transport } from './transport.ts';
 
 const localhost = '127.0.0.1';

@@ -1,7 +1,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { deadline } from '../../../test/support/wait.ts';
 import type { Address } from '../../core/index.ts';
-import { deadline } from '../../test-wait.ts';
 import { encodeFrame, MAX_FRAME_BYTES } from '../frames.ts';
 import { createTransport, encodeHello, type Transport } from './transport.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ScriptedRun, service } from '../../nemesis/test-scripted-run.ts';
+import { ScriptedRun, service } from '../../nemesis/test-support/scripted-run.ts';
 import { repeatedKills } from './repeated-kills.ts';
 
 const usual = { name: 'kill', target: service('api'), untilMs: 0, isWholeRound: true, startMs: 300 };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { link, ScriptedRun, service } from '../../nemesis/test-scripted-run.ts';
+import { link, ScriptedRun, service } from '../../nemesis/test-support/scripted-run.ts';
 import { repeatedStalls } from './repeated-stalls.ts';
 
 const db = service('db');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { link, ScriptedRun, service } from '../../nemesis/test-scripted-run.ts';
+import { link, ScriptedRun, service } from '../../nemesis/test-support/scripted-run.ts';
 import { resetStorm } from './reset-storm.ts';
 
 const db = service('db');

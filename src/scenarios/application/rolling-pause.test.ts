@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { link, ScriptedRun, service } from '../../nemesis/test-scripted-run.ts';
+import { link, ScriptedRun, service } from '../../nemesis/test-support/scripted-run.ts';
 
 const db = service('db', 2);
 const api = service('api', 2);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { link, lostReplies, ScriptedRun, service } from '../../nemesis/test-scripted-run.ts';
+import { link, lostReplies, ScriptedRun, service } from '../../nemesis/test-support/scripted-run.ts';
 import { longestSleepMs, sleepingWorker } from './sleeping-worker.ts';
 
 const db = service('db');

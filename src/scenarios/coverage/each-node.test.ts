@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { inject } from '../../core/index.ts';
-import { ScriptedRun } from '../../nemesis/test-scripted-run.ts';
+import { ScriptedRun } from '../../nemesis/test-support/scripted-run.ts';
 import { eachNode } from './each-node.ts';
 
 it('kills each node, and the one that takes writes last', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { inject, majority } from '../../core/index.ts';
-import { ScriptedRun } from '../../nemesis/test-scripted-run.ts';
+import { ScriptedRun } from '../../nemesis/test-support/scripted-run.ts';
 
 const id = 'majority-serves/system';
 const system = { whoServes: majority };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { inject } from '../../core/index.ts';
-import { ScriptedRun } from '../../nemesis/test-scripted-run.ts';
+import { ScriptedRun } from '../../nemesis/test-support/scripted-run.ts';
 
 it('repeats the fault whose effect a restart has hidden, on the same node', () => {
   const recovered = new Map();

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ScriptedRun } from '../../nemesis/test-scripted-run.ts';
+import { ScriptedRun } from '../../nemesis/test-support/scripted-run.ts';
 
 const kill = 'total-outage/kill';
 const powerCut = 'total-outage/power-cut';

@@ -23,7 +23,7 @@ import {
 import { createClientConnection } from '../../../src/network/index.ts';
 import { builtInSystems } from '../../../src/run/index.ts';
 import { parseAttachFile } from '../../../src/suite/attach-file.ts';
-import { until } from '../../../src/test-wait.ts';
+import { until } from '../../support/wait.ts';
 
 /** The IPv6 addresses are those of loopback too. There are several of them, unlike `::1`, so a node has a host of its own. */
 const families = {

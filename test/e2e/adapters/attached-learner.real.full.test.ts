@@ -6,10 +6,10 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { deadline, until } from '../../../src/test-wait.ts';
-import { makeFolder, startCli } from '../support/test-cli.ts';
-import { host, type RunningEtcd, startEtcd } from './test-running-servers.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { deadline, until } from '../../support/wait.ts';
+import { makeFolder, startCli } from '../support/cli.ts';
+import { host, type RunningEtcd, startEtcd } from './support/running-servers.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

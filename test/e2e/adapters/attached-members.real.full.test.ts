@@ -16,12 +16,12 @@ import { ovsdb } from '../../../nodes/adapters/ovsdb/system.ts';
 import { Session } from '../../../nodes/adapters/zookeeper/session.ts';
 import { defaultConfig, propertiesOf } from '../../../nodes/adapters/zookeeper/settings.ts';
 import { zookeeper } from '../../../nodes/adapters/zookeeper/system.ts';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import type { ClusterControl, ControlledCluster, ProbeFunction, System } from '../../../src/core/index.ts';
 import { cleanUpAfterRun } from '../../../src/run/clean-up.ts';
-import { deadline } from '../../../src/test-wait.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
-import { freePorts, host, startServer, stopServers } from './test-running-servers.ts';
+import { deadline } from '../../support/wait.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
+import { freePorts, host, startServer, stopServers } from './support/running-servers.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

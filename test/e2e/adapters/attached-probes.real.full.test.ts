@@ -2,11 +2,11 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { etcd } from '../../../nodes/adapters/etcd/system.ts';
 import { postgres } from '../../../nodes/adapters/postgres/system.ts';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import type { ProbeFunction } from '../../../src/core/index.ts';
-import { deadline } from '../../../src/test-wait.ts';
-import { makeFolder } from '../support/test-cli.ts';
-import { canStartPostgres, host, type RunningEtcd, type RunningPostgres, startEtcd, startPostgres } from './test-running-servers.ts';
+import { deadline } from '../../support/wait.ts';
+import { makeFolder } from '../support/cli.ts';
+import { canStartPostgres, host, type RunningEtcd, type RunningPostgres, startEtcd, startPostgres } from './support/running-servers.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,11 +2,11 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { packageUrl } from '../../../src/core/index.ts';
-import { latestRun, makeFolder } from '../support/test-cli.ts';
-import { type AttachedRun, expectPass, expectTwoPasses, runAttached } from './test-attached-runs.ts';
-import { canStartPostgres, type RunningEtcd, type RunningPostgres, startEtcd, startPostgres } from './test-running-servers.ts';
+import { latestRun, makeFolder } from '../support/cli.ts';
+import { type AttachedRun, expectPass, expectTwoPasses, runAttached } from './support/attached-runs.ts';
+import { canStartPostgres, type RunningEtcd, type RunningPostgres, startEtcd, startPostgres } from './support/running-servers.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

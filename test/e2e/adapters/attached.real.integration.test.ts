@@ -1,8 +1,8 @@
 import { afterAll, it, onTestFinished } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { makeFolder } from '../support/test-cli.ts';
-import { expectTwoPasses } from './test-attached-runs.ts';
-import { startEtcd } from './test-running-servers.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { makeFolder } from '../support/cli.ts';
+import { expectTwoPasses } from './support/attached-runs.ts';
+import { startEtcd } from './support/running-servers.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

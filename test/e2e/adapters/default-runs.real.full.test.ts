@@ -5,8 +5,8 @@ import { afterAll, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { systems } from '../../../nodes/index.ts';
 import { packageUrl } from '../../../src/core/index.ts';
-import { makeFolder } from '../support/test-cli.ts';
-import { patientSentinel, runSystem } from './test-systems.ts';
+import { makeFolder } from '../support/cli.ts';
+import { patientSentinel, runSystem } from './support/systems.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

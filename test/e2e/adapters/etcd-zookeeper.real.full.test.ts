@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, expect, it, type TestContext } from 'vitest';
 import { systems } from '../../../nodes/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { makeFolder } from '../support/test-cli.ts';
-import { runSystem } from './test-systems.ts';
+import { makeFolder } from '../support/cli.ts';
+import { runSystem } from './support/systems.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

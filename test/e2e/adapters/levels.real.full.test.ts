@@ -1,7 +1,7 @@
 /** Predicates and weaker levels of keys on real databases. */
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder, runCli } from '../support/test-cli.ts';
-import { runSystem } from './test-systems.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
+import { runSystem } from './support/systems.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

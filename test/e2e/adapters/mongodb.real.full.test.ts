@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, expect, it, type TestContext } from 'vitest';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
-import { runSystem } from './test-systems.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
+import { runSystem } from './support/systems.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

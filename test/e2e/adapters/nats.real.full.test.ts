@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { nats } from '../../../nodes/adapters/nats/system.ts';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,11 +3,11 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { defaultConfig, findPostgresProgram } from '../../../nodes/adapters/postgres/server.ts';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { localCapabilities } from '../../../src/cluster/local/index.ts';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { LEAK, untilGone } from '../../../src/test-wait.ts';
-import { makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { LEAK, untilGone } from '../../support/wait.ts';
+import { makeFolder, runBuilt, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

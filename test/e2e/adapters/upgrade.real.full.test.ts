@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { makeFolder, runBuilt, runCli } from '../support/test-cli.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { makeFolder, runBuilt, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

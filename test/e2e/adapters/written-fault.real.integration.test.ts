@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { systems } from '../../../nodes/index.ts';
 import { type FaultKind, type JsonObject, packageUrl } from '../../../src/core/index.ts';
-import { makeFolder } from '../support/test-cli.ts';
-import { patientSentinel, runSystem } from './test-systems.ts';
+import { makeFolder } from '../support/cli.ts';
+import { patientSentinel, runSystem } from './support/systems.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -5,10 +5,10 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { defaultConfig as mariadbConfig, findMariadbProgram as mariadbProgram } from '../../../nodes/adapters/mariadb/system.ts';
 import { defaultConfig as postgresConfig, findPostgresProgram as postgresProgram } from '../../../nodes/adapters/postgres/server.ts';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { orUndefined, packageUrl } from '../../../src/core/index.ts';
-import { makeFolder } from '../../../src/test-resources.ts';
-import { tryUntilFound } from '../support/test-chance.ts';
+import { makeFolder } from '../../support/resources.ts';
+import { tryUntilFound } from '../support/chance.ts';
 
 const pathOf = (path: string): string => fileURLToPath(packageUrl(path));
 const { path: folder, remove } = makeFolder('faultline-applications-');

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { inNewTask, openSystems, resolvePlan, simulateRun } from '../../../src/run/index.ts';
-import { hasBrowser, launchBrowser, openPage } from '../../../src/test-browser.ts';
-import { latestRun, makeFolder, runBuilt } from '../support/test-cli.ts';
+import { hasBrowser, launchBrowser, openPage } from '../../support/browser.ts';
+import { latestRun, makeFolder, runBuilt } from '../support/cli.ts';
 
 const TWO_SCREENS_PX = 1600;
 

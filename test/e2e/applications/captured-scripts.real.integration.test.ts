@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { Project } from '../support/test-containers.ts';
+import { Project } from '../support/containers.ts';
 
 const project = new Project();
 afterAll(() => project.remove());

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { packageUrl } from '../../../src/core/index.ts';
-import { makeFolder } from '../../../src/test-resources.ts';
-import { main } from '../support/test-cli.ts';
+import { makeFolder } from '../../support/resources.ts';
+import { main } from '../support/cli.ts';
 
 const { path: folder, remove } = makeFolder('faultline-configured-');
 cpSync(fileURLToPath(packageUrl('src/cli/commands/init/templates/application')), folder, { recursive: true });

@@ -1,10 +1,10 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { reportMissing } from '../../../nodes/test-programs.ts';
+import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { type CliResult, runBuilt } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { type CliResult, runBuilt } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const { path, remove } = makeProject();
 cpSync(new URL('./fixtures/relay.mjs', import.meta.url), join(path, 'relay.mjs'));

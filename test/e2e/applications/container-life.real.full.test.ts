@@ -2,10 +2,10 @@
 import { chownSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { Project } from '../support/test-containers.ts';
-import { buildAppImage, writeLifeSuite } from './test-life.ts';
-import { sh } from './test-probes.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { Project } from '../support/containers.ts';
+import { buildAppImage, writeLifeSuite } from './support/life.ts';
+import { sh } from './support/probes.ts';
 
 const project = new Project();
 afterAll(() => project.remove());

@@ -2,13 +2,13 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { readProcesses, readStartTime, readThreadStates } from '../../../src/cluster/local/procfs.ts';
 import { describeUntested, packageUrl } from '../../../src/core/index.ts';
-import { buildImage, programLayer } from '../../../src/images/test-images.ts';
-import { LEAK, untilGone } from '../../../src/test-wait.ts';
-import { until } from '../support/test-cli.ts';
-import { Project } from '../support/test-containers.ts';
+import { buildImage, programLayer } from '../../../src/images/test-support/images.ts';
+import { LEAK, untilGone } from '../../support/wait.ts';
+import { until } from '../support/cli.ts';
+import { Project } from '../support/containers.ts';
 
 const project = new Project();
 afterAll(() => project.remove());

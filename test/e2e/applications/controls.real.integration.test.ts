@@ -3,10 +3,10 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { findProgram } from '../../../src/cluster/local/system-programs.ts';
-import { buildImage, programLayer } from '../../../src/images/test-images.ts';
-import { Project } from '../support/test-containers.ts';
+import { buildImage, programLayer } from '../../../src/images/test-support/images.ts';
+import { Project } from '../support/containers.ts';
 
 const project = new Project();
 afterAll(() => project.remove());

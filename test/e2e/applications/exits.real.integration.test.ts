@@ -1,7 +1,7 @@
 /** On real processes, only the log tells an uncaught error from a deliberate exit. */
 import { afterAll, describe, expect, it } from 'vitest';
-import { debianPython, hasProgram } from '../../../nodes/test-programs.ts';
-import { Project } from '../support/test-containers.ts';
+import { debianPython, hasProgram } from '../../../nodes/test-support/programs.ts';
+import { Project } from '../support/containers.ts';
 
 const project = new Project();
 afterAll(() => project.remove());

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { crash, simulate } from '../../../src/api/index.ts';
-import { copierProject } from './test-copier.ts';
+import { copierProject } from './support/copier.ts';
 
 const { path, system, cli } = copierProject();
 const results = join(path, 'results');

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { copierProject } from './test-copier.ts';
+import { copierProject } from './support/copier.ts';
 
 const { path, system, suite, cli } = copierProject();
 const simulated = ['--world', 'simulated', '--seed', '1'];

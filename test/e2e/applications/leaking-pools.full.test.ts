@@ -3,8 +3,8 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { RunVerdict } from '../../../src/core/index.ts';
-import { runCli } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { runCli } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const { path, remove } = makeProject();
 cpSync(new URL('./fixtures/pool.mjs', import.meta.url), join(path, 'pool.mjs'));

@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { buildImage } from '../../../src/images/test-images.ts';
-import { until } from '../../../src/test-wait.ts';
-import { Project } from '../support/test-containers.ts';
-import { type Podman, startPodman } from '../support/test-podman.ts';
-import { composeOf, type Probe, probeImages, probes } from './test-probes.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { buildImage } from '../../../src/images/test-support/images.ts';
+import { until } from '../../support/wait.ts';
+import { Project } from '../support/containers.ts';
+import { type Podman, startPodman } from '../support/podman.ts';
+import { composeOf, type Probe, probeImages, probes } from './support/probes.ts';
 
 type Seen = Record<string, string>;
 

@@ -1,6 +1,6 @@
 /** Each scenario for applications finds a bug that the plain faults miss, and blames no correct service. */
 import { describe, expect, it } from 'vitest';
-import { copierProject } from './test-copier.ts';
+import { copierProject } from './support/copier.ts';
 
 const { system, suite, cli } = copierProject();
 const simulated = ['--world', 'simulated', '--rate', '20', '--seed', '1'];

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { reportMissing } from '../../../nodes/test-programs.ts';
+import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { runBuilt } from '../support/test-cli.ts';
-import { copierProject } from './test-copier.ts';
+import { runBuilt } from '../support/cli.ts';
+import { copierProject } from './support/copier.ts';
 
 const { path, system, suite } = copierProject();
 const cli = (...words: string[]) => runBuilt(path, ...words);

@@ -8,9 +8,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { invariants } from '../../../checkers/invariants/index.ts';
 import { defaultConfig as mariadbConfig, findMariadbProgram as mariadbProgram } from '../../../nodes/adapters/mariadb/system.ts';
 import { defaultConfig as postgresConfig, findPostgresProgram as postgresProgram } from '../../../nodes/adapters/postgres/server.ts';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { type CheckContext, type Goal, type HistoryEvent, orUndefined, type Plan } from '../../../src/core/index.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
 
 const folder = makeFolder();
 chmodSync(folder.path, 0o755);

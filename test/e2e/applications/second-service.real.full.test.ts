@@ -2,18 +2,18 @@
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { reportMissing } from '../../../nodes/test-programs.ts';
+import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import type { Cluster } from '../../../src/cluster/index.ts';
 import { chooseDiskMethod } from '../../../src/cluster/local/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { timingOf, whoServesWith, worldNamed } from '../../../src/core/index.ts';
-import { buildImage, programLayer } from '../../../src/images/test-images.ts';
+import { buildImage, programLayer } from '../../../src/images/test-support/images.ts';
 import { expandEntry, faultSupport } from '../../../src/run/index.ts';
 import { watchSnapshotLines } from '../../../src/run/phases/node-watch.ts';
 import { fields } from '../../../src/system/resolve.ts';
-import { runBuilt, startCli } from '../support/test-cli.ts';
-import { powerCutsOf, salesAt, type TillOptions, type TillRun, Tills } from './test-tills.ts';
+import { runBuilt, startCli } from '../support/cli.ts';
+import { powerCutsOf, salesAt, type TillOptions, type TillRun, Tills } from './support/tills.ts';
 
 const tills = new Tills();
 afterAll(() => tills.remove());

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
-import { runCli } from '../support/test-cli.ts';
-import { powerCutsOf, salesAt, Tills } from './test-tills.ts';
+import { runCli } from '../support/cli.ts';
+import { powerCutsOf, salesAt, Tills } from './support/tills.ts';
 
 const tills = new Tills();
 afterAll(() => tills.remove());

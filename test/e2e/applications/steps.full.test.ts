@@ -1,8 +1,8 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { runCli } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { runCli } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const project = makeProject();
 cpSync(new URL('./fixtures', import.meta.url), project.path, { recursive: true });

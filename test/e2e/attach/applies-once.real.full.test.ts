@@ -6,8 +6,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { runBuilt } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { runBuilt } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const module = `import { defineSystem, httpClient, ok } from 'faultline/system';
 export default defineSystem({

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { runBuilt, startCli, until } from '../support/test-cli.ts';
-import { outage, runArguments, startAttachedStore } from './test-attached-store.ts';
+import { runBuilt, startCli, until } from '../support/cli.ts';
+import { outage, runArguments, startAttachedStore } from './support/attached-store.ts';
 
 /** Starts a run whose only fault lasts for minutes. Resolves when it is active. */
 async function duringLongOutage(keys: object = {}) {

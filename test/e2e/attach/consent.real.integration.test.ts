@@ -1,8 +1,8 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { runBuilt, runCli } from '../support/test-cli.ts';
-import { outage, runArguments, startAttachedStore } from './test-attached-store.ts';
+import { runBuilt, runCli } from '../support/cli.ts';
+import { outage, runArguments, startAttachedStore } from './support/attached-store.ts';
 
 it('a run on an attached cluster has keys of its own, proves its faults, and names what it cannot test', async () => {
   const { cwd, data, adminRequests, attachWith, downNodes } = await startAttachedStore();

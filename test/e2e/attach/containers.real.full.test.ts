@@ -1,10 +1,10 @@
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { until } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
-import { type BuiltInFault, FOREIGN_KEY } from './test-attached-lab.ts';
-import { clientAddressOf, type EngineLab, GATEWAY, hasEngineLab, NODES, startEngineLab, writeEngineFile } from './test-engine-lab.ts';
+import { until } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
+import { type BuiltInFault, FOREIGN_KEY } from './support/attached-lab.ts';
+import { clientAddressOf, type EngineLab, GATEWAY, hasEngineLab, NODES, startEngineLab, writeEngineFile } from './support/engine-lab.ts';
 
 const { path: cwd, remove } = makeProject();
 const kinds: BuiltInFault[] = ['partition', 'pause', 'kill'];
@@ -146,7 +146,7 @@ describe.skipIf(!hasEngineLab())('etcd under Compose', { timeout: 900_000 }, () 
     });
 
     it('lets an engine pause that can, and undoes that before a kill and after SIGKILL of the harness', async () => {
-      copyFileSync(new URL('./test-pausing-engine.sh', import.meta.url), join(cwd, 'engine.sh'));
+      copyFileSync(new URL('./support/pausing-engine.sh', import.meta.url), join(cwd, 'engine.sh'));
       writeEngineFile(cwd, { engine: 'sh engine.sh' });
       const schedule = [
         { kind: 'pause', target: 'n2', at: '500ms', for: '4s' },

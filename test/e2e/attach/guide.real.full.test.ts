@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { save, stepsOf } from '../package/test-pages.ts';
-import { patternOf } from '../support/test-cli.ts';
-import { makeInstalledProject, repository } from '../support/test-own-project.ts';
-import { hasEngineLab, startEngineLab } from './test-engine-lab.ts';
+import { save, stepsOf } from '../package/support/pages.ts';
+import { patternOf } from '../support/cli.ts';
+import { makeInstalledProject, repository } from '../support/own-project.ts';
+import { hasEngineLab, startEngineLab } from './support/engine-lab.ts';
 
 const exitCodes: Readonly<Record<string, number>> = { no: 255, ok: 0, PASS: 0, VIOLATION: 1 };
 

@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { describeUntested } from '../../../src/core/index.ts';
-import { until } from '../support/test-cli.ts';
-import { etcdProgram, hasLab, type Lab, startLab } from '../support/test-lab.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { until } from '../support/cli.ts';
+import { etcdProgram, hasLab, type Lab, startLab } from '../support/lab.ts';
+import { makeProject } from '../support/own-project.ts';
 import {
   addForeignState,
   askEtcd,
@@ -19,7 +19,7 @@ import {
   raftProgram,
   startLongFault,
   writeAttachFile,
-} from './test-attached-lab.ts';
+} from './support/attached-lab.ts';
 
 const { path: cwd, remove } = makeProject();
 afterAll(remove);

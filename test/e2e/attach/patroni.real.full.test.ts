@@ -2,10 +2,10 @@
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { etcdProgram, hasLab, type Lab, type LabProgram, startLab } from '../support/test-lab.ts';
-import { makeProject } from '../support/test-own-project.ts';
-import { attachInLab, writeAttachFile } from './test-attached-lab.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { etcdProgram, hasLab, type Lab, type LabProgram, startLab } from '../support/lab.ts';
+import { makeProject } from '../support/own-project.ts';
+import { attachInLab, writeAttachFile } from './support/attached-lab.ts';
 
 const { path: cwd, remove } = makeProject();
 afterAll(remove);

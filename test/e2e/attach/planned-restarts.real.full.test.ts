@@ -2,10 +2,10 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { until } from '../support/test-cli.ts';
-import { hasLab, type Lab, startLab } from '../support/test-lab.ts';
-import { makeProject } from '../support/test-own-project.ts';
-import { attachInLab, damageOn, raftModule, raftProgram, writeAttachFile } from './test-attached-lab.ts';
+import { until } from '../support/cli.ts';
+import { hasLab, type Lab, startLab } from '../support/lab.ts';
+import { makeProject } from '../support/own-project.ts';
+import { attachInLab, damageOn, raftModule, raftProgram, writeAttachFile } from './support/attached-lab.ts';
 
 const { path: cwd, remove } = makeProject();
 afterAll(remove);

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { runBuilt } from '../support/test-cli.ts';
-import { outage, startAttachedStore } from './test-attached-store.ts';
+import { runBuilt } from '../support/cli.ts';
+import { outage, startAttachedStore } from './support/attached-store.ts';
 
 const program = `import { createInterface } from 'node:readline';
 console.log('{"ready":true}');

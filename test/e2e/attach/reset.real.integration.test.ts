@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { runBuilt } from '../support/test-cli.ts';
-import { startAttachedStore } from './test-attached-store.ts';
+import { runBuilt } from '../support/cli.ts';
+import { startAttachedStore } from './support/attached-store.ts';
 
 /** The store with a workload of one key, which a client might ignore. */
 const module = `import store from './store.mjs';

@@ -5,9 +5,9 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { createTestAuthority } from '../../../src/runtime/process/test-certificates.ts';
-import { runBuilt } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { createTestAuthority } from '../../../src/runtime/test-support/certificates.ts';
+import { runBuilt } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const module = `import { defineSystem, httpClient, ok } from 'faultline/system';
 export default defineSystem({

@@ -3,8 +3,8 @@ import { dirname, join, relative } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignPage } from '../../../src/report/index.ts';
-import { makeFolder, runCli, runCliWith } from '../support/test-cli.ts';
-import { writeSuite } from '../support/test-suites.ts';
+import { makeFolder, runCli, runCliWith } from '../support/cli.ts';
+import { writeSuite } from '../support/suites.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,8 +2,8 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignRecord, CampaignSummary, RunSummary } from '../../../src/core/index.ts';
-import { makeFolder, runCli, startCli, until } from '../support/test-cli.ts';
-import { writeSuite } from '../support/test-suites.ts';
+import { makeFolder, runCli, startCli, until } from '../support/cli.ts';
+import { writeSuite } from '../support/suites.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,15 +1,15 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { reportMissing } from '../../../nodes/test-programs.ts';
+import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { type CampaignSummary, orUndefined, type RunVerdict } from '../../../src/core/index.ts';
 import { isBusy } from '../../../src/run/index.ts';
-import { LEAK, untilGone } from '../../../src/test-wait.ts';
-import { keepBusy, occupyCore } from '../support/test-busy-core.ts';
-import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
-import { guardOf, stateOf } from '../support/test-leftovers.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { LEAK, untilGone } from '../../support/wait.ts';
+import { keepBusy, occupyCore } from '../support/busy-core.ts';
+import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/cli.ts';
+import { guardOf, stateOf } from '../support/leftovers.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

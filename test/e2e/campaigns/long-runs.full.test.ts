@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RunVerdict } from '../../../src/core/index.ts';
-import { until } from '../../../src/test-wait.ts';
-import { latestRun, main, makeFolder, runCli, startCli } from '../support/test-cli.ts';
-import { writeSuite } from '../support/test-suites.ts';
+import { until } from '../../support/wait.ts';
+import { latestRun, main, makeFolder, runCli, startCli } from '../support/cli.ts';
+import { writeSuite } from '../support/suites.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

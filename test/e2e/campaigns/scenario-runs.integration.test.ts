@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, RunSummary } from '../../../src/core/index.ts';
-import { makeFolder } from '../../../src/test-resources.ts';
-import { runCli } from '../support/test-cli.ts';
+import { makeFolder } from '../../support/resources.ts';
+import { runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -7,8 +7,8 @@ import { cheapFirst } from '../../../src/campaign/sim/cheap-first.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import type { CampaignSummary } from '../../../src/core/index.ts';
 import { withScenarioSequence } from '../../../src/run/index.ts';
-import { makeFolder } from '../../../src/test-resources.ts';
-import { runCli } from '../support/test-cli.ts';
+import { makeFolder } from '../../support/resources.ts';
+import { runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

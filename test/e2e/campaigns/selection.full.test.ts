@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, RunSummary } from '../../../src/core/index.ts';
-import { makeFolder, runCli, runCliWith } from '../support/test-cli.ts';
-import { writeSuite } from '../support/test-suites.ts';
+import { makeFolder, runCli, runCliWith } from '../support/cli.ts';
+import { writeSuite } from '../support/suites.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { simulatedHistory } from '../../../checkers/eventual/test-stores.ts';
+import { simulatedHistory } from '../../../checkers/eventual/test-support/stores.ts';
 import { checkHistoryFile } from '../../../src/registry/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

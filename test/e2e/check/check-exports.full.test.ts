@@ -1,6 +1,6 @@
 import { afterAll, expect, it } from 'vitest';
 import { workloads } from '../../../workloads/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { longFileBytes } from 'porcupine-wasm';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder, runBuilt, runCli } from '../support/test-cli.ts';
+import { makeFolder, runBuilt, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type CampaignSummary, isKnown } from '../../../src/core/index.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
 
 let folder: ReturnType<typeof makeFolder>;
 beforeEach(() => {

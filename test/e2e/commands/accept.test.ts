@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 let folder: ReturnType<typeof makeFolder>;
 beforeEach(() => {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
+import { latestRun, makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
-import { contentOf, password, writeShop, writeShopPrograms } from '../support/test-shop.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
+import { contentOf, password, writeShop, writeShopPrograms } from '../support/shop.ts';
 
 describe.each(['simulated', 'local'])('the double charge of the shop in the %s world', (world) => {
   const sender = makeFolder('faultline sender ');

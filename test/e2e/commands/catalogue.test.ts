@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { catalogue, lookUp, wrapText } from '../../../src/cli/commands/list.ts';
-import { runCli } from '../support/test-cli.ts';
+import { runCli } from '../support/cli.ts';
 
 it('every item has details, and can be looked up by its name and its rules', () => {
   for (const [list, items] of Object.entries(catalogue)) {

@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest';
 import type { Finding, RunVerdict } from '../../../src/core/index.ts';
 import { describeBeforeDifference } from '../../../src/findings/index.ts';
 import { recheckRun } from '../../../src/run/index.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,7 +1,7 @@
 /** What `doctor` makes of the statuses and answers of a store. */
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../support/test-cli.ts';
-import { doctorIn, inMemory } from './test-doctor.ts';
+import { makeFolder } from '../support/cli.ts';
+import { doctorIn, inMemory } from './support/doctor.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,7 +1,7 @@
 /** `doctor` sends a write twice to a store that declares `appliesOnce`. */
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
-import { doctorIn, inMemory } from './test-doctor.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
+import { doctorIn, inMemory } from './support/doctor.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,7 +1,7 @@
 /** What `doctor` waits for and tolerates, each beside the mistake that it must still report. */
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../support/test-cli.ts';
-import { doctorIn, inMemory } from './test-doctor.ts';
+import { makeFolder } from '../support/cli.ts';
+import { doctorIn, inMemory } from './support/doctor.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

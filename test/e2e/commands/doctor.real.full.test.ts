@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { canSetClocks } from '../../../src/cluster/local/index.ts';
-import { LEAK } from '../../../src/test-wait.ts';
-import { processesOf, runBuilt } from '../support/test-cli.ts';
-import { makeProject, repository } from '../support/test-own-project.ts';
+import { LEAK } from '../../support/wait.ts';
+import { processesOf, runBuilt } from '../support/cli.ts';
+import { makeProject, repository } from '../support/own-project.ts';
 
 const folder = makeProject();
 const project = folder.path;

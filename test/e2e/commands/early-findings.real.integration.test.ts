@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { makeFolder, startCli, until } from '../support/test-cli.ts';
+import { makeFolder, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { run } from '../../../src/api/index.ts';
 import type { RunFlags } from '../../../src/cli/options/options.ts';
-import { plansOf } from '../../../src/cli/options/test-planning.ts';
+import { plansOf } from '../../../src/cli/test-support/planning.ts';
 import { editionOf } from '../../../src/core/index.ts';
 import { shippedSuite } from '../../../src/suite/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { type CliResult, makeFolder, runBuilt, startCli } from '../support/test-cli.ts';
-import { writeSuite } from '../support/test-suites.ts';
+import { type CliResult, makeFolder, runBuilt, startCli } from '../support/cli.ts';
+import { writeSuite } from '../support/suites.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

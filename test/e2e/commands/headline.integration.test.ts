@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { CampaignSummary, FaultStep, Plan } from '../../../src/core/index.ts';
-import { simulatedPlan } from '../../../src/run/test-simulated.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { simulatedPlan } from '../../../src/run/test-support/simulated.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 beforeAll(() => runCli(folder.path, 'init', 'store', '--only', 'suite'));

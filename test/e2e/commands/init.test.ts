@@ -6,9 +6,9 @@ import { parse } from 'yaml';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import { newestEdition } from '../../../src/core/index.ts';
 import { systemOf } from '../../../src/run/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
-import { turnOnBaseline, turnOnStatus } from '../support/test-init.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
+import { turnOnBaseline, turnOnStatus } from '../support/init.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -6,7 +6,7 @@ import { campaignSeeds, seedsToRun } from '../../../src/cli/commands/sim/seeds.t
 import { cutShard } from '../../../src/cli/options/plan-runs.ts';
 import { countShardRuns } from '../../../src/cli/options/shard.ts';
 import { parseSeeds, readInputFile } from '../../../src/suite/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withRelativeDir } from '../../../src/cli/output/job-log.ts';
-import { makeFolder, runCliWith } from '../support/test-cli.ts';
-import { writeSuite } from '../support/test-suites.ts';
+import { makeFolder, runCliWith } from '../support/cli.ts';
+import { writeSuite } from '../support/suites.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

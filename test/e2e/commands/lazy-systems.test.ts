@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { builtInSystems } from '../../../src/run/index.ts';
-import { main, makeFolder } from '../support/test-cli.ts';
+import { main, makeFolder } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

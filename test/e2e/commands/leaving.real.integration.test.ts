@@ -2,9 +2,9 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, writeFileSync } fr
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type HistoryEvent, orUndefined } from '../../../src/core/index.ts';
-import { LEAK, untilGone } from '../../../src/test-wait.ts';
-import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
-import { guardOf, listeningSockets, nodeProcess, stateOf, stillListening } from '../support/test-leftovers.ts';
+import { LEAK, untilGone } from '../../support/wait.ts';
+import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/cli.ts';
+import { guardOf, listeningSockets, nodeProcess, stateOf, stillListening } from '../support/leftovers.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,8 +3,8 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { CampaignSummary, Plan } from '../../../src/core/index.ts';
-import { GoalSystems } from '../goals/test-systems.ts';
-import { type CliResult, runCli } from '../support/test-cli.ts';
+import { GoalSystems } from '../goals/support/systems.ts';
+import { type CliResult, runCli } from '../support/cli.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -1,8 +1,8 @@
 /** The command for a scenario, from a run on real processes in a worker. */
 import { afterAll, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { GoalSystems } from '../goals/test-systems.ts';
-import { runBuilt } from '../support/test-cli.ts';
+import { GoalSystems } from '../goals/support/systems.ts';
+import { runBuilt } from '../support/cli.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { checkCampaign, Gate } from '../../../src/campaign/gate/index.ts';
 import { type CheckerResult, drawInteger, drawUnit, goal } from '../../../src/core/index.ts';
-import { useCampaigns } from '../../../src/report/html/test-browser.ts';
 import { formatRuns, renderJunit, renderMarkdown } from '../../../src/report/index.ts';
-import { readJunit } from '../../../src/report/junit/test-junit-schema.ts';
+import { useCampaigns } from '../../../src/report/test-support/browser.ts';
+import { readJunit } from '../../../src/report/test-support/junit-schema.ts';
 import { buildVerdict, summarize } from '../../../src/run/index.ts';
-import { raftSmokePlan } from '../../../src/run/plan/test-plan.ts';
+import { raftSmokePlan } from '../../../src/run/test-support/plan.ts';
 
 const openPage = useCampaigns();
 const names = ['ash', 'birch', 'cedar', 'elm', 'fir', 'oak'];

@@ -3,9 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { type JunitCase, readJunit } from '../../../src/report/junit/test-junit-schema.ts';
-import { type CliResult, main, makeFolder, runCli, runCliWith } from '../support/test-cli.ts';
-import { writeSuite } from '../support/test-suites.ts';
+import { type JunitCase, readJunit } from '../../../src/report/test-support/junit-schema.ts';
+import { type CliResult, main, makeFolder, runCli, runCliWith } from '../support/cli.ts';
+import { writeSuite } from '../support/suites.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

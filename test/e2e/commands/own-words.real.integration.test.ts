@@ -7,11 +7,11 @@ import { type EvidenceType, isJsonObject, type Json, type Plan, type RunVerdict 
 import { failureKindOf, findingOperations, findingsInOrder, otherFieldsOf } from '../../../src/findings/index.ts';
 import { formatVerdict } from '../../../src/report/index.ts';
 import { declarationsOf } from '../../../src/run/record/declarations.ts';
-import { simulatedPlan } from '../../../src/run/test-simulated.ts';
+import { simulatedPlan } from '../../../src/run/test-support/simulated.ts';
 import { lineShape, logTimeShape, noteShape, observationShape, Secrets, verdictShape } from '../../../src/secrets/index.ts';
-import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
-import { writeShop } from '../support/test-shop.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { latestRun, makeFolder, runCli } from '../support/cli.ts';
+import { writeShop } from '../support/shop.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasBrowser, launchBrowser, openPage } from '../../../src/test-browser.ts';
-import { latestRun, makeFolder, runBuilt } from '../support/test-cli.ts';
+import { hasBrowser, launchBrowser, openPage } from '../../support/browser.ts';
+import { latestRun, makeFolder, runBuilt } from '../support/cli.ts';
 
 const PASS_HEIGHT_MAX_PX = 3500;
 const LIST_TOP_MAX_PX = 600;

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const INTERNAL_WORD = /\b(?:goals?|statistics|strategy|level \d|merged|places?)\b|[a-z] > [a-z]/gi;
 /** An id either stands in parentheses after its story, or has its kind in them. */

@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { secretNames, tokens, waysToWrite } from '../../../src/secrets/test-plants.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
-import { contentOf } from '../support/test-shop.ts';
+import { secretNames, tokens, waysToWrite } from '../../../src/secrets/test-support/plants.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
+import { contentOf } from '../support/shop.ts';
 
 const plant = fc.record({ name: secretNames, token: tokens });
 const plantings = fc.record({

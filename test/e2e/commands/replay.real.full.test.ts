@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { localCapabilities } from '../../../src/cluster/local/index.ts';
 import { type CampaignSummary, isFaultlinesKind, type Plan } from '../../../src/core/index.ts';
-import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
+import { latestRun, makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { LEAK } from '../../../src/test-wait.ts';
-import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
+import { LEAK } from '../../support/wait.ts';
+import { latestRun, makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,8 +2,8 @@ import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { LEAK } from '../../../src/test-wait.ts';
-import { latestRun, makeFolder, processesOf, runBuilt, runCli } from '../support/test-cli.ts';
+import { LEAK } from '../../support/wait.ts';
+import { latestRun, makeFolder, processesOf, runBuilt, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { LEAK } from '../../../src/test-wait.ts';
-import { makeFolder, processesOf, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { LEAK } from '../../support/wait.ts';
+import { makeFolder, processesOf, runBuilt, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { Plan } from '../../../src/core/index.ts';
 import { directedEntry, expandEntry, overrideEntry } from '../../../src/run/index.ts';
-import { makeFolder, runCli, startCli, until } from '../support/test-cli.ts';
+import { makeFolder, runCli, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, Plan, RunSummary } from '../../../src/core/index.ts';
-import { latestRun, makeFolder, runCli, startCli, until } from '../support/test-cli.ts';
+import { latestRun, makeFolder, runCli, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { afterAll, expect, it } from 'vitest';
 import { createProgram } from '../../../src/cli/program.ts';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,8 +2,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, Plan } from '../../../src/core/index.ts';
-import { runCli } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { runCli } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const system = `import { defineSystem, httpClient, ok } from 'faultline/system';
 export default defineSystem({

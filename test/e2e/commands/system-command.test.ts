@@ -6,8 +6,8 @@ import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createTestAuthority } from '../../../src/runtime/process/test-certificates.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { createTestAuthority } from '../../../src/runtime/test-support/certificates.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 const server = createServer((request, response) => {

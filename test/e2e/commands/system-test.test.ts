@@ -2,7 +2,7 @@
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

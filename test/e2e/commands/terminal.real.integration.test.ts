@@ -3,8 +3,8 @@ import { execFile, spawnSync } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
 import { afterAll, expect, it } from 'vitest';
 import { quote } from '../../../src/report/index.ts';
-import { makeFolder } from '../../../src/test-resources.ts';
-import { main, outsideOfCi } from '../support/test-cli.ts';
+import { makeFolder } from '../../support/resources.ts';
+import { main, outsideOfCi } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { decodePayload } from '../../../src/report/html/payload.ts';
 import type { ReportData } from '../../../src/report/index.ts';
-import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
+import { latestRun, makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,11 +2,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
+import { hasProgram, reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
-import { search } from '../support/test-crash.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
+import { search } from '../support/crash.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

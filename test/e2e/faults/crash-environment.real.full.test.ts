@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { makeFolder } from '../support/test-cli.ts';
-import { search } from '../support/test-crash.ts';
+import { makeFolder } from '../support/cli.ts';
+import { search } from '../support/crash.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

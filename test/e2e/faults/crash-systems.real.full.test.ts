@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
+import { hasProgram, reportMissing } from '../../../nodes/test-support/programs.ts';
 import type { CrashFinding } from '../../../src/api/index.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { makeFolder } from '../support/test-cli.ts';
-import { search } from '../support/test-crash.ts';
+import { makeFolder } from '../support/cli.ts';
+import { search } from '../support/crash.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,13 +3,13 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
+import { hasProgram, reportMissing } from '../../../nodes/test-support/programs.ts';
 import { crash } from '../../../src/api/index.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { openGoals, orUndefined } from '../../../src/core/index.ts';
-import { makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
-import { search } from '../support/test-crash.ts';
+import { makeFolder, runBuilt, startCli, until } from '../support/cli.ts';
+import { search } from '../support/crash.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -5,12 +5,12 @@
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, assert, expect, it, type TestContext } from 'vitest';
-import { reportMissing } from '../../../nodes/test-programs.ts';
+import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { localCapabilities, needsFuseDisk } from '../../../src/cluster/local/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { type CampaignSummary, faultKinds, orUndefined } from '../../../src/core/index.ts';
-import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

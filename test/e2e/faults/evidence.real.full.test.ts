@@ -2,12 +2,12 @@
 import { rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { reportMissing } from '../../../nodes/test-programs.ts';
+import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canMountImages } from '../../../src/cluster/local/disk-image.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { type CampaignSummary, type Json, nodesWithDataOf, unchangedNodesOf } from '../../../src/core/index.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

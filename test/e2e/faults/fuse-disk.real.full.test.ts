@@ -3,13 +3,13 @@ import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
+import { hasProgram, reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { readProcesses, readThreadStates } from '../../../src/cluster/local/procfs.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { orUndefined } from '../../../src/core/index.ts';
-import { LEAK, untilGone } from '../../../src/test-wait.ts';
-import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { LEAK, untilGone } from '../../support/wait.ts';
+import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { localCapabilities } from '../../../src/cluster/local/index.ts';
 import type { RunVerdict } from '../../../src/core/index.ts';
-import { LEAK } from '../../../src/test-wait.ts';
-import { main, makeFolder, processesOf, runBuilt } from '../support/test-cli.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { LEAK } from '../../support/wait.ts';
+import { main, makeFolder, processesOf, runBuilt } from '../support/cli.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { openGoals, type PhaseName } from '../../../src/core/index.ts';
-import { makeFolder } from '../support/test-cli.ts';
-import { runStalled, type Stall } from '../support/test-stall.ts';
+import { makeFolder } from '../support/cli.ts';
+import { runStalled, type Stall } from '../support/stall.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,6 +1,6 @@
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../support/test-cli.ts';
-import { runStalled, type Stall } from '../support/test-stall.ts';
+import { makeFolder } from '../support/cli.ts';
+import { runStalled, type Stall } from '../support/stall.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

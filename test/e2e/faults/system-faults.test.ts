@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, it } from 'vitest';
 import { type Plan, packageUrl, type RunSummary } from '../../../src/core/index.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,11 +1,11 @@
 /** The scenarios `file-points` and `overlapping-tasks`, on one small store with planted bugs, as an ordinary user. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { reportMissing } from '../../../nodes/test-programs.ts';
+import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canUsePrivateMounts } from '../../../src/cluster/local/private-mounts.ts';
 import { momentOfInjection, type RunVerdict } from '../../../src/core/index.ts';
 import { playedScenarios } from '../../../src/report/index.ts';
-import { isOrdinaryUser, Project } from '../support/test-containers.ts';
-import { writeTaskStore } from '../support/test-task-store.ts';
+import { isOrdinaryUser, Project } from '../support/containers.ts';
+import { writeTaskStore } from '../support/task-store.ts';
 
 const possible = isOrdinaryUser ? canUsePrivateMounts() : 'no ordinary user can read this checkout';
 if (possible !== true) reportMissing(`FUSE disks of an ordinary user (${possible})`);

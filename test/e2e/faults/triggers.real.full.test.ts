@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { reportMissing } from '../../../nodes/test-programs.ts';
+import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { type FaultReport, momentOfInjection, orUndefined } from '../../../src/core/index.ts';
-import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -15,7 +15,7 @@ afterAll(() => folder.remove());
 const missing = [canUseNamespaces(), canMountFuse()].find((state) => state !== true);
 if (missing !== undefined) reportMissing(`the FUSE disk (${missing})`);
 
-const system = fileURLToPath(new URL('../../../src/cluster/namespaces/fixtures/rounds.mjs', import.meta.url));
+const system = fileURLToPath(new URL('../../../src/cluster/namespaces/test-support/rounds.mjs', import.meta.url));
 const onFile = (call: string, file: string, more: object = {}) => ({ event: 'file', match: { call, file }, ...more });
 
 function prepare(settings: object): string {

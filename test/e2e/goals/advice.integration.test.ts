@@ -1,6 +1,6 @@
 /** What a run advises fits what its system has declared. */
 import { afterAll, expect, it } from 'vitest';
-import { GoalSystems } from './test-systems.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { runCli } from '../support/test-cli.ts';
-import { GoalSystems } from './test-systems.ts';
+import { runCli } from '../support/cli.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { brokenLinksOf } from '../../../src/core/index.ts';
-import { GoalSystems } from './test-systems.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

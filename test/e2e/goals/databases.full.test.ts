@@ -7,8 +7,8 @@ import { planCampaign } from '../../../src/cli/options/plan-runs.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import { simulateRun } from '../../../src/run/index.ts';
 import { registry } from '../../../src/scenarios/index.ts';
-import { runCli } from '../support/test-cli.ts';
-import { type GoalRun, GoalSystems } from './test-systems.ts';
+import { runCli } from '../support/cli.ts';
+import { type GoalRun, GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -1,6 +1,6 @@
 /** The searches of the default run and of a budget, on the simulated reference Raft. */
 import { expect, it } from 'vitest';
-import { simulate } from './test-default-run.ts';
+import { simulate } from './support/default-run.ts';
 
 it.each([
   ['leader-read-unconfirmed', 'linearizability'],

@@ -6,7 +6,7 @@ import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
 import { possibleFaults } from '../../../src/core/index.ts';
 import { resolvePlan, simulateRun } from '../../../src/run/index.ts';
 import { parsePlan } from '../../../src/suite/index.ts';
-import { simulate } from './test-default-run.ts';
+import { simulate } from './support/default-run.ts';
 
 it.each([
   ['random', 1, 2],

@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { crashProgramOf } from '../../../src/cli/commands/crash/program.ts';
-import { runCli } from '../support/test-cli.ts';
-import { GoalSystems } from './test-systems.ts';
+import { runCli } from '../support/cli.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -1,7 +1,7 @@
 /** `doctor` and a change of members on real processes. */
 import { afterAll, expect, it } from 'vitest';
-import { runBuilt } from '../support/test-cli.ts';
-import { GoalSystems } from './test-systems.ts';
+import { runBuilt } from '../support/cli.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -3,8 +3,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RunVerdict } from '../../../src/core/index.ts';
-import { runCli } from '../support/test-cli.ts';
-import { GoalSystems } from './test-systems.ts';
+import { runCli } from '../support/cli.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { shrinkRun } from '../../../src/campaign/index.ts';
 import { registry } from '../../../src/scenarios/index.ts';
 import { parsePlan } from '../../../src/suite/index.ts';
-import { GoalSystems } from './test-systems.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { GoalSystems } from './test-systems.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { deepSeedOf } from '../../../src/campaign/index.ts';
-import { planSimulated } from '../../../src/cli/options/test-planning.ts';
+import { planSimulated } from '../../../src/cli/test-support/planning.ts';
 import { canUsePrivateMounts } from '../../../src/cluster/local/private-mounts.ts';
 import type { Plan } from '../../../src/core/index.ts';
-import { runCli } from '../support/test-cli.ts';
-import { GoalSystems } from './test-systems.ts';
+import { runCli } from '../support/cli.ts';
+import { GoalSystems } from './support/systems.ts';
 
 const systems = new GoalSystems();
 afterAll(() => systems.remove());

@@ -1,8 +1,8 @@
 /** The calls of an open host, in each shell. */
 import { describe, expect, it } from 'vitest';
 import { type Host, LEASE_MS } from '../../../src/cluster/attached/host/index.ts';
-import { until } from '../../../src/test-wait.ts';
-import { errorWith, TestHosts, transports } from './test-hosts.ts';
+import { until } from '../../support/wait.ts';
+import { errorWith, TestHosts, transports } from './support/hosts.ts';
 
 const shells = transports.flatMap((each) =>
   (each.transport === 'ssh' ? ['dash', 'bash'] : ['busybox']).map((shell) => ({ ...each, shell })),

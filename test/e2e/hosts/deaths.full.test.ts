@@ -2,9 +2,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { until } from '../../../src/test-wait.ts';
-import type { Order } from './test-harness.ts';
-import { errorWith, TestHosts, transports } from './test-hosts.ts';
+import { until } from '../../support/wait.ts';
+import type { Order } from './support/harness.ts';
+import { errorWith, TestHosts, transports } from './support/hosts.ts';
 
 describe.for(transports)('a host over $transport', ({ transport, isMissing }) => {
   if (isMissing) return it.skip('needs the lab');
@@ -114,7 +114,7 @@ describe.for(transports)('a host over $transport', ({ transport, isMissing }) =>
 
   async function startHarness(fault: Order['fault']): Promise<{ child: ChildProcess; output(): string }> {
     const order: Order = { settings: hosts.settings, node: hosts.node, fault, peerAddress: hosts.lab.addresses['n2'] ?? '' };
-    const script = fileURLToPath(new URL('./test-harness.ts', import.meta.url));
+    const script = fileURLToPath(new URL('./support/harness.ts', import.meta.url));
     const [file = '', ...args] = [...hosts.lab.enter, process.execPath, '--import', 'tsx', script, JSON.stringify(order)];
     const child = spawn(file, args);
     onTestFinished(() => void child.kill('SIGKILL'));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { until } from '../../../src/test-wait.ts';
-import { errorWith, TestHosts, transports } from './test-hosts.ts';
+import { until } from '../../support/wait.ts';
+import { errorWith, TestHosts, transports } from './support/hosts.ts';
 
 describe.for(transports)('a host over $transport', ({ transport, isMissing }) => {
   if (isMissing) return it.skip('needs the lab');

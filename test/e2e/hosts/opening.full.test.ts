@@ -1,7 +1,7 @@
 /** Each reason to refuse a host has a message with the remedy. */
 import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import { errorWith, TestHosts, transports } from './test-hosts.ts';
+import { errorWith, TestHosts, transports } from './support/hosts.ts';
 
 describe.for(transports)('opening a host over $transport', ({ transport, isMissing }) => {
   if (isMissing) return it.skip('needs the lab');

@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { canSetClocks, realCapabilities } from '../../../src/cluster/local/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, Plan } from '../../../src/core/index.ts';
-import { untilGone } from '../../../src/test-wait.ts';
-import { type CliResult, latestRun, makeFolder, processesOf, runCli, runCliWith, startCli, until } from '../support/test-cli.ts';
-import { guardOf } from '../support/test-leftovers.ts';
+import { untilGone } from '../../support/wait.ts';
+import { type CliResult, latestRun, makeFolder, processesOf, runCli, runCliWith, startCli, until } from '../support/cli.ts';
+import { guardOf } from '../support/leftovers.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,9 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { readJunit } from '../../../src/report/junit/test-junit-schema.ts';
-import { type CliResult, startCli } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { readJunit } from '../../../src/report/test-support/junit-schema.ts';
+import { type CliResult, startCli } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const folder = makeProject();
 const project = folder.path;

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { packageUrl } from '../../../src/core/index.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,9 +3,9 @@ import { chmodSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { LEAK } from '../../../src/test-wait.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { LEAK } from '../../support/wait.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

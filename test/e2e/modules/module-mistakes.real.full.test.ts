@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { packageUrl } from '../../../src/core/index.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { runBuilt } from '../support/test-cli.ts';
-import { makeProject } from '../support/test-own-project.ts';
+import { runBuilt } from '../support/cli.ts';
+import { makeProject } from '../support/own-project.ts';
 
 const folder = makeProject();
 afterAll(() => folder.remove());

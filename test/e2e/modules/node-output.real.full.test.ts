@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder, runCli, runCliWith } from '../support/test-cli.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { makeFolder, runCli, runCliWith } from '../support/cli.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it } from 'vitest';
-import { runBuilt } from '../support/test-cli.ts';
-import { makeProject, repository } from '../support/test-own-project.ts';
+import { runBuilt } from '../support/cli.ts';
+import { makeProject, repository } from '../support/own-project.ts';
 
 const folder = makeProject();
 const project = folder.path;

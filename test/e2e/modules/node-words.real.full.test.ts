@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { latestRun, makeFolder, runBuilt, startCli } from '../support/test-cli.ts';
-import { writeSmallSystem } from '../support/test-small-system.ts';
+import { latestRun, makeFolder, runBuilt, startCli } from '../support/cli.ts';
+import { writeSmallSystem } from '../support/small-system.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -6,11 +6,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { defaultConfig as galeraConfig } from '../../../nodes/adapters/galera/server.ts';
-import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
+import { hasProgram, reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { type CampaignSummary, packageUrl, type RunVerdict } from '../../../src/core/index.ts';
-import { tryUntilFound } from '../support/test-chance.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { tryUntilFound } from '../support/chance.ts';
+import { makeFolder, runBuilt } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -1,9 +1,9 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { LEAK } from '../../../src/test-wait.ts';
-import { processesOf, runCli } from '../support/test-cli.ts';
-import { makeProject, repository } from '../support/test-own-project.ts';
+import { LEAK } from '../../support/wait.ts';
+import { processesOf, runCli } from '../support/cli.ts';
+import { makeProject, repository } from '../support/own-project.ts';
 
 const folder = makeProject();
 const project = folder.path;

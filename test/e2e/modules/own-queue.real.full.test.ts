@@ -6,10 +6,10 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { LEAK } from '../../../src/test-wait.ts';
-import { processesOf } from '../support/test-cli.ts';
-import { makeInstalledProject, repository } from '../support/test-own-project.ts';
-import { get, startServer } from '../support/test-server.ts';
+import { LEAK } from '../../support/wait.ts';
+import { processesOf } from '../support/cli.ts';
+import { makeInstalledProject, repository } from '../support/own-project.ts';
+import { get, startServer } from '../support/server.ts';
 
 const folder = makeInstalledProject();
 const project = folder.path;

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { latestRun, runCli } from '../support/test-cli.ts';
-import { makeProject, repository } from '../support/test-own-project.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { latestRun, runCli } from '../support/cli.ts';
+import { makeProject, repository } from '../support/own-project.ts';
 
 const goSettings = ['GO111MODULE=off', 'GOPATH=/usr/share/gocode'];
 const libraries = ['github.com/hashicorp/raft-boltdb', 'go.etcd.io/etcd/raft', 'go.etcd.io/bbolt'];

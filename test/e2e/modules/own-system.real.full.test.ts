@@ -3,10 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LEAK } from '../../../src/test-wait.ts';
-import { processesOf, runBuilt, runCli } from '../support/test-cli.ts';
-import { turnOnBaseline, turnOnStatus } from '../support/test-init.ts';
-import { makeProject, repository } from '../support/test-own-project.ts';
+import { LEAK } from '../../support/wait.ts';
+import { processesOf, runBuilt, runCli } from '../support/cli.ts';
+import { turnOnBaseline, turnOnStatus } from '../support/init.ts';
+import { makeProject, repository } from '../support/own-project.ts';
 
 const folder = makeProject();
 const project = folder.path;

@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
-import { type CliResult, latestRun, runBuilt, runCli, runCliWith, startCli } from '../support/test-cli.ts';
-import { makeProject, repository } from '../support/test-own-project.ts';
-import { writeProgramSystem } from './test-program-client.ts';
+import { type CliResult, latestRun, runBuilt, runCli, runCliWith, startCli } from '../support/cli.ts';
+import { makeProject, repository } from '../support/own-project.ts';
+import { writeProgramSystem } from './support/program-client.ts';
 
 const folder = makeProject();
 const project = folder.path;

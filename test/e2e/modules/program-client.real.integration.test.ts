@@ -2,10 +2,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { LEAK, untilGone } from '../../../src/test-wait.ts';
-import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
-import { stateOf } from '../support/test-leftovers.ts';
-import { type ProgramSystem, writeProgramSystem } from './test-program-client.ts';
+import { LEAK, untilGone } from '../../support/wait.ts';
+import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/cli.ts';
+import { stateOf } from '../support/leftovers.ts';
+import { type ProgramSystem, writeProgramSystem } from './support/program-client.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../../src/core/index.ts';
-import { createTestAuthority } from '../../../src/runtime/process/test-certificates.ts';
-import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
+import { createTestAuthority } from '../../../src/runtime/test-support/certificates.ts';
+import { latestRun, makeFolder, runCli } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -6,11 +6,11 @@ import * as batch from 'kubernetes-models/batch/v1';
 import * as v1 from 'kubernetes-models/v1';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { readJunit } from '../../../src/report/junit/test-junit-schema.ts';
+import { readJunit } from '../../../src/report/test-support/junit-schema.ts';
 import { loadSuite } from '../../../src/suite/index.ts';
-import { known } from '../../../src/suite/test-names.ts';
-import { main, makeFolder, optimizeLater, runCli } from '../support/test-cli.ts';
-import { turnOnBaseline } from '../support/test-init.ts';
+import { known } from '../../../src/suite/test-support/names.ts';
+import { main, makeFolder, optimizeLater, runCli } from '../support/cli.ts';
+import { turnOnBaseline } from '../support/init.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const docs = readFileSync(join(root, 'docs/guides/ci.md'), 'utf8');

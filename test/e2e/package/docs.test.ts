@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { addSystemCommands } from '../../../src/cli/commands/system/command.ts';
 import { createProgram } from '../../../src/cli/program.ts';
 import { packedFile } from '../../../src/run/index.ts';
-import { stepsOf } from './test-pages.ts';
+import { stepsOf } from './support/pages.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const pages = [

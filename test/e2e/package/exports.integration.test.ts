@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
-import { repository } from '../support/test-own-project.ts';
+import { repository } from '../support/own-project.ts';
 
 type Entries = Readonly<Record<string, string | { readonly types: string; readonly default: string }>>;
 

@@ -6,9 +6,9 @@ import { spawn, spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { optimizeLater } from '../support/test-cli.ts';
-import { makeInstalledProject, repository } from '../support/test-own-project.ts';
-import { save, stepsOf } from './test-pages.ts';
+import { optimizeLater } from '../support/cli.ts';
+import { makeInstalledProject, repository } from '../support/own-project.ts';
+import { save, stepsOf } from './support/pages.ts';
 
 const folder = makeInstalledProject();
 const project = folder.path;

@@ -4,8 +4,8 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, normalize } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder } from '../support/test-cli.ts';
-import { makeInstalledProject, repository } from '../support/test-own-project.ts';
+import { makeFolder } from '../support/cli.ts';
+import { makeInstalledProject, repository } from '../support/own-project.ts';
 
 const folder = makeInstalledProject();
 const project = folder.path;

@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'vitest';
-import { repository } from '../support/test-own-project.ts';
-import { followPage } from './test-follow-page.ts';
+import { repository } from '../support/own-project.ts';
+import { followPage } from './support/follow-page.ts';
 
 const courses = ['docs/walkthroughs', 'docs/lessons'].flatMap((folder) =>
   readdirSync(join(repository, folder)).flatMap((name) => (name.endsWith('.md') && name !== 'README.md' ? [`${folder}/${name}`] : [])),

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { makeFolder } from '../support/test-cli.ts';
-import { repository } from '../support/test-own-project.ts';
+import { makeFolder } from '../support/cli.ts';
+import { repository } from '../support/own-project.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());

@@ -5,11 +5,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { debianPython, hasProgram } from '../../../nodes/test-programs.ts';
+import { debianPython, hasProgram } from '../../../nodes/test-support/programs.ts';
 import { findProgram } from '../../../src/cluster/local/system-programs.ts';
-import { buildImage, programLayer } from '../../../src/images/test-images.ts';
-import { startCli } from '../support/test-cli.ts';
-import { at, built, readJson, runOf, useRelease } from './test-releases.ts';
+import { buildImage, programLayer } from '../../../src/images/test-support/images.ts';
+import { startCli } from '../support/cli.ts';
+import { at, built, readJson, runOf, useRelease } from './support/releases.ts';
 
 // dd35473 has the module and the suite of ce345fe, and 093a4ed and 9c896c45 have all its examples.
 describe.each([

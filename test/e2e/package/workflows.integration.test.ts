@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { hasProgram } from '../../../nodes/test-programs.ts';
-import { makeFolder, runCli } from '../support/test-cli.ts';
-import { turnOnBaseline } from '../support/test-init.ts';
-import { repository } from '../support/test-own-project.ts';
+import { hasProgram } from '../../../nodes/test-support/programs.ts';
+import { makeFolder, runCli } from '../support/cli.ts';
+import { turnOnBaseline } from '../support/init.ts';
+import { repository } from '../support/own-project.ts';
 
 describe.skipIf(!hasProgram('actionlint'))('actionlint accepts', () => {
   it.each(readdirSync(join(repository, '.github/workflows')))('our own workflow %s', (name) => {

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { linkSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { planText, storeRun } from '../support/test-runs-folder.ts';
-import { get, openTestSite, sendRaw, storedRun, tarNames, untilServed } from '../support/test-server.ts';
+import { planText, storeRun } from '../support/runs-folder.ts';
+import { get, openTestSite, sendRaw, storedRun, tarNames, untilServed } from '../support/server.ts';
 
 const secret = 'the secret of a file outside';
 const site = openTestSite((folder) => {

@@ -1,11 +1,11 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { LEAK } from '../../../src/test-wait.ts';
-import { runCli, startCli, until } from '../support/test-cli.ts';
-import { listeningSockets, stillListening } from '../support/test-leftovers.ts';
-import { storeRun, violationText } from '../support/test-runs-folder.ts';
-import { follow, get, hostile, openTestSite, startServer, untilServed } from '../support/test-server.ts';
+import { LEAK } from '../../support/wait.ts';
+import { runCli, startCli, until } from '../support/cli.ts';
+import { listeningSockets, stillListening } from '../support/leftovers.ts';
+import { storeRun, violationText } from '../support/runs-folder.ts';
+import { follow, get, hostile, openTestSite, startServer, untilServed } from '../support/server.ts';
 
 const site = openTestSite();
 const { folder, results } = site;

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { planText, storeRun, verdictText, violationText } from '../support/test-runs-folder.ts';
-import { get, hostile, openTestSite, storedRun, tarNames, untilServed } from '../support/test-server.ts';
+import { planText, storeRun, verdictText, violationText } from '../support/runs-folder.ts';
+import { get, hostile, openTestSite, storedRun, tarNames, untilServed } from '../support/server.ts';
 
 const huge = 'y'.repeat(1_000_000);
 const site = openTestSite();

@@ -6,8 +6,8 @@ import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
 import { check, checkAsync, type HistoryEvent, kv, type Model } from '../node.ts';
-import { randomHistory } from '../testing/random-history.ts';
-import { randomFrom } from '../testing/random-number.ts';
+import { randomHistory } from '../test-support/random-history.ts';
+import { randomFrom } from '../test-support/random-number.ts';
 
 /** Several keys, one of them with a wrong answer; long enough for threads to be used. */
 function history(): HistoryEvent[] {

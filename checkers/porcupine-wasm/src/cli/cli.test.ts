@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { type Ended, runCommand } from '../testing/run-command.ts';
+import { type Ended, runCommand } from '../test-support/run-command.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'porcupine-wasm-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

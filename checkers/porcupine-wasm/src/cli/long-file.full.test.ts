@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { longFileBytes } from '../columns/index.ts';
-import { randomFrom } from '../testing/random-number.ts';
-import { runCommand } from '../testing/run-command.ts';
-import { uniqueHistory } from '../testing/unique-history.ts';
+import { randomFrom } from '../test-support/random-number.ts';
+import { runCommand } from '../test-support/run-command.ts';
+import { uniqueHistory } from '../test-support/unique-history.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'porcupine-wasm-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -4,10 +4,10 @@ import { explain } from '../explain.ts';
 import { HistoryError } from '../history.ts';
 import type { Model } from '../model.ts';
 import { casRegister, kv, register } from '../models/index.ts';
-import { compact } from '../testing/brute-force.ts';
-import { randomFrom } from '../testing/random-number.ts';
-import { toColumns } from '../testing/to-columns.ts';
-import { severalKeys } from '../testing/unique-history.ts';
+import { compact } from '../test-support/brute-force.ts';
+import { randomFrom } from '../test-support/random-number.ts';
+import { toColumns } from '../test-support/to-columns.ts';
+import { severalKeys } from '../test-support/unique-history.ts';
 import { type Columns, nothing } from './index.ts';
 import { wholeKeyEvents } from './numbers.ts';
 

@@ -3,8 +3,8 @@ import { check } from '../check.ts';
 import type { HistoryEvent } from '../history.ts';
 import type { Model } from '../model.ts';
 import { casRegister, kv, register } from '../models/index.ts';
-import { pick, randomFrom } from '../testing/random-number.ts';
-import { severalKeys, uniqueHistory } from '../testing/unique-history.ts';
+import { pick, randomFrom } from '../test-support/random-number.ts';
+import { severalKeys, uniqueHistory } from '../test-support/unique-history.ts';
 import { buildPlainColumns } from './index.ts';
 
 /** Enough operations for the events to be converted to columns. */

@@ -1,8 +1,8 @@
 import { describe, expect, it, test } from 'vitest';
 import { parseHistory } from '../formats/index.ts';
-import { randomHistory } from '../testing/random-history.ts';
-import { type RandomNumber, randomFrom } from '../testing/random-number.ts';
-import { uniqueHistory } from '../testing/unique-history.ts';
+import { randomHistory } from '../test-support/random-history.ts';
+import { type RandomNumber, randomFrom } from '../test-support/random-number.ts';
+import { uniqueHistory } from '../test-support/unique-history.ts';
 import { eventAt } from './columns.ts';
 import { readJsonlColumns } from './read-jsonl.ts';
 

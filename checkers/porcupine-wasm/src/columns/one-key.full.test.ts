@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { register } from '../models/index.ts';
-import { isLinearizable } from '../testing/brute-force.ts';
-import { below, pick, randomFrom } from '../testing/random-number.ts';
-import { toColumns } from '../testing/to-columns.ts';
-import { uniqueHistory } from '../testing/unique-history.ts';
+import { isLinearizable } from '../test-support/brute-force.ts';
+import { below, pick, randomFrom } from '../test-support/random-number.ts';
+import { toColumns } from '../test-support/to-columns.ts';
+import { uniqueHistory } from '../test-support/unique-history.ts';
 import { type Columns, nothing } from './columns.ts';
 import { operationsThatHold } from './numbers.ts';
 

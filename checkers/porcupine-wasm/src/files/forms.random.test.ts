@@ -11,8 +11,8 @@ import { type HistoryEvent, pair } from '../history.ts';
 import type { Model } from '../model.ts';
 import { models } from '../models/index.ts';
 import { checkRecorded } from '../recorded.ts';
-import { type RandomNumber, randomFrom, randomHistory } from '../testing/random-history.ts';
-import { runCommand } from '../testing/run-command.ts';
+import { type RandomNumber, randomFrom, randomHistory } from '../test-support/random-history.ts';
+import { runCommand } from '../test-support/run-command.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'porcupine-forms-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

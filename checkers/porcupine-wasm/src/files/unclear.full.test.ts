@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { runCommand } from '../testing/run-command.ts';
+import { runCommand } from '../test-support/run-command.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'porcupine-unclear-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type RandomNumber, randomFrom } from '../testing/random-number.ts';
+import { type RandomNumber, randomFrom } from '../test-support/random-number.ts';
 import { formats, type ParsedHistory, ParseError, parseHistory } from './index.ts';
 
 const line = '{"process":0,"type":"invoke","f":"write","key":"x","value":1}\n';

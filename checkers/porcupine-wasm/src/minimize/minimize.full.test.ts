@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { check } from '../check.ts';
 import type { HistoryEvent } from '../history.ts';
 import { casRegister, kv, models, register } from '../models/index.ts';
-import { compact, isLinearizable, type ModelName } from '../testing/brute-force.ts';
-import { minimumRound, withoutOtherAnswers } from '../testing/minimum-round.ts';
-import { type Weakening, weakenRound } from '../testing/weaken-round.ts';
+import { compact, isLinearizable, type ModelName } from '../test-support/brute-force.ts';
+import { minimumRound, withoutOtherAnswers } from '../test-support/minimum-round.ts';
+import { type Weakening, weakenRound } from '../test-support/weaken-round.ts';
 import { type Minimum, minimize } from './index.ts';
 
 const rounds = Number(process.env['FUZZ_ROUNDS'] ?? 1);

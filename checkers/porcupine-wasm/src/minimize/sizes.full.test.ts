@@ -3,10 +3,10 @@ import { check } from '../check.ts';
 import type { Model } from '../model.ts';
 import { kv, models } from '../models/index.ts';
 import { withInit } from '../models/operation.ts';
-import type { ModelName } from '../testing/brute-force.ts';
-import { carelessStore } from '../testing/careless-store.ts';
-import { randomHistory } from '../testing/random-history.ts';
-import { randomFrom } from '../testing/random-number.ts';
+import type { ModelName } from '../test-support/brute-force.ts';
+import { carelessStore } from '../test-support/careless-store.ts';
+import { randomHistory } from '../test-support/random-history.ts';
+import { randomFrom } from '../test-support/random-number.ts';
 import { minimize } from './index.ts';
 
 /** A number of operations that a person can read at once. */

@@ -3,7 +3,7 @@ import { check } from '../check.ts';
 import type { HistoryEvent } from '../history.ts';
 import { casRegister, models, withFailedCas, withInit } from '../index.ts';
 import type { Model } from '../model.ts';
-import { compact } from '../testing/brute-force.ts';
+import { compact } from '../test-support/brute-force.ts';
 
 type Example = readonly [model: string, what: string, history: string, init?: unknown];
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { check } from '../check.ts';
 import type { Model } from '../model.ts';
-import { compact } from '../testing/brute-force.ts';
+import { compact } from '../test-support/brute-force.ts';
 
 /** A user's model with all keys in one partition and one state. */
 const wholeStore: Model<Readonly<Record<string, unknown>>> = {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { check } from '../check.ts';
 import { type HistoryEvent, type Partition, partition } from '../history.ts';
 import type { Model, Operation } from '../model.ts';
-import { type RandomNumber, randomFrom } from '../testing/random-number.ts';
+import { type RandomNumber, randomFrom } from '../test-support/random-number.ts';
 import { type Decision, decide } from './index.ts';
 import { neverReturns } from './zones.ts';
 

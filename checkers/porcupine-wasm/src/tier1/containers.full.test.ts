@@ -6,10 +6,10 @@ import type { Model } from '../model.ts';
 import { models } from '../models/index.ts';
 import { withInit } from '../models/operation.ts';
 import { search } from '../search.ts';
-import { compact, isLinearizable } from '../testing/brute-force.ts';
-import { type ContainerShape, containerHistory } from '../testing/concurrent-calls.ts';
-import { flawOfDecision, flawOfOrder } from '../testing/flaw-of-decision.ts';
-import { below, pick, type RandomNumber, randomFrom } from '../testing/random-number.ts';
+import { compact, isLinearizable } from '../test-support/brute-force.ts';
+import { type ContainerShape, containerHistory } from '../test-support/concurrent-calls.ts';
+import { flawOfDecision, flawOfOrder } from '../test-support/flaw-of-decision.ts';
+import { below, pick, type RandomNumber, randomFrom } from '../test-support/random-number.ts';
 import { decide } from './index.ts';
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 1);

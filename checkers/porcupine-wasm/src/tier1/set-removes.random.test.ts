@@ -8,10 +8,10 @@ import type { Model } from '../model.ts';
 import { set } from '../models/index.ts';
 import { withInit } from '../models/operation.ts';
 import { search } from '../search.ts';
-import { isLinearizable } from '../testing/brute-force.ts';
-import { type UniqueSetShape, uniqueSetHistory } from '../testing/concurrent-calls.ts';
-import { flawOfDecision } from '../testing/flaw-of-decision.ts';
-import { below, pick, type RandomNumber, randomFrom } from '../testing/random-number.ts';
+import { isLinearizable } from '../test-support/brute-force.ts';
+import { type UniqueSetShape, uniqueSetHistory } from '../test-support/concurrent-calls.ts';
+import { flawOfDecision } from '../test-support/flaw-of-decision.ts';
+import { below, pick, type RandomNumber, randomFrom } from '../test-support/random-number.ts';
 import { decide } from './index.ts';
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 1);

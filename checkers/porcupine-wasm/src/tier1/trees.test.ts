@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { below, randomFrom } from '../testing/random-number.ts';
+import { below, randomFrom } from '../test-support/random-number.ts';
 import { CountTree, greatest, LeastTree } from './elements.ts';
 
 test('LeastTree returns the same results as a search through an array', () => {

@@ -1,10 +1,10 @@
 import { chmodSync, lstatSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { makeFolder } from '../../../../test/support/resources.ts';
 import { formatCommand, knownFilesOf, parseCommand, withKnownFile } from '../../../report/index.ts';
 import { acceptCommand } from '../../../report/words/index.ts';
 import { shippedSuite } from '../../../suite/index.ts';
-import { makeFolder } from '../../../test-resources.ts';
 import { addToKnownFile, chooseKnownFile, readKnownFile } from './known-file.ts';
 
 const folder = makeFolder();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type CampaignOptions, runCampaign } from '../../../campaign/run-campaign.ts';
 import { type SimPresetOptions, simPreset } from '../../../campaign/sim/preset.ts';
-import { openBackwardsPool, smallEntry } from '../../../campaign/sim/test-seeds.ts';
+import { openBackwardsPool, smallEntry } from '../../../campaign/test-support/seeds.ts';
 import type { RunSummary } from '../../../core/index.ts';
 import type { SuiteEntry } from '../../../suite/index.ts';
 import { createSeedView } from '../../output/seed-view.ts';

@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { createTestAuthority } from '../../../runtime/process/test-certificates.ts';
+import { createTestAuthority } from '../../../runtime/test-support/certificates.ts';
+import { inSimulation, onNode, type Script, type Start } from '../test-support/programs.ts';
 import { nodeCommandOf } from './command.ts';
-import { inSimulation, onNode, type Script, type Start } from './test-programs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-deployed-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

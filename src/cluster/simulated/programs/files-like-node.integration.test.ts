@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { inSimulation, onNode, type Script } from './test-programs.ts';
+import { inSimulation, onNode, type Script } from '../test-support/programs.ts';
 
 /** `show` prints what each function returns or throws, in the script's own data folder. */
 const prelude = `

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { inSimulation } from '../test-support/programs.ts';
 import { nodeCommandOf } from './command.ts';
 import { lookup } from './dns.ts';
 import { isLocal } from './sockets.ts';
-import { inSimulation } from './test-programs.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { inSimulation, onNode, type Script } from './test-programs.ts';
+import { inSimulation, onNode, type Script } from '../test-support/programs.ts';
 
 /** Each script prints only what Node and TCP guarantee, so every seed must print what real Node prints. */
 function likeNode(scripts: Record<string, Script>) {

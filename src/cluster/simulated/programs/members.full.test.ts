@@ -1,6 +1,6 @@
 import { builtinModules } from 'node:module';
 import { describe, expect, it } from 'vitest';
-import { inSimulation, onNode } from './test-programs.ts';
+import { inSimulation, onNode } from '../test-support/programs.ts';
 
 /** Prints the names of all members, own and inherited, of what the expressions give. It reads only classes, because reading may be refused. */
 const listing = (expressions: readonly string[]) => ({

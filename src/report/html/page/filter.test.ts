@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { collectReport } from '../../data/index.ts';
 import { openRun } from '../../story/run.ts';
-import { makeRun } from '../../test-runs/index.ts';
+import { makeRun } from '../../test-support/runs/index.ts';
 import { filterHelp, filterOf } from './filter.ts';
 
 const run = openRun(collectReport(makeRun({ operationCount: 2000, outcome: 'pass' })));

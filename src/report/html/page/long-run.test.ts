@@ -5,7 +5,7 @@ import { collectReport, ROLE_CHANGES_MAX } from '../../data/index.ts';
 import { NEAR_OPERATIONS_MAX, OperationSample, SAMPLED_OPERATIONS_MAX } from '../../data/operation-sample.ts';
 import { LISTED_FAULTS_MAX, notableFaults, summarizeFaults } from '../../story/fault-groups.ts';
 import { openRun, roleAt, weightAt } from '../../story/run.ts';
-import { makeLongRun } from '../../test-runs/index.ts';
+import { makeLongRun } from '../../test-support/runs/index.ts';
 import { decodePayload, encodePayload } from '../payload.ts';
 import { describeMoment } from './finding/facts.ts';
 import { focusOf } from './finding/focus.ts';

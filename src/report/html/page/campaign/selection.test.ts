@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { collectCampaign } from '../../../campaign/index.ts';
-import { manyRuns } from '../../../test-runs/index.ts';
+import { manyRuns } from '../../../test-support/runs/index.ts';
 import { defaultSelection, type RunSelection, readSelection, searchTexts, selectRows, writeSelection } from './selection.ts';
 
 const { rows } = collectCampaign(manyRuns(60), { linkOf: () => undefined });

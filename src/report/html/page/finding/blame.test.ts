@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Finding, HistoryEvent } from '../../../../core/index.ts';
 import { collectReport } from '../../../data/index.ts';
 import { openRun } from '../../../story/run.ts';
-import { makeRun } from '../../../test-runs/index.ts';
+import { makeRun } from '../../../test-support/runs/index.ts';
 import { describeBlame } from './blame.ts';
 
 const base = makeRun({ operationCount: 10, outcome: 'pass' });

@@ -3,7 +3,7 @@ import { type Finding, isJsonObject } from '../../../../core/index.ts';
 import { collectReport } from '../../../data/index.ts';
 import { openRun } from '../../../story/run.ts';
 import { storyOf } from '../../../story/story.ts';
-import { makeRun } from '../../../test-runs/index.ts';
+import { makeRun } from '../../../test-support/runs/index.ts';
 import { focusOf } from './focus.ts';
 
 const source = makeRun({ operationCount: 2000, outcome: 'violation' });

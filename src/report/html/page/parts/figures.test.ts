@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultReport } from '../../../../core/index.ts';
-import { makeRun } from '../../../test-runs/index.ts';
+import { makeRun } from '../../../test-support/runs/index.ts';
 import { explainOutcome } from '../../../words/index.ts';
 import { describeFaultCount } from './figures.ts';
 

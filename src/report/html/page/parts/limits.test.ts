@@ -5,7 +5,7 @@ import { collectReport, type ReportSource } from '../../../data/index.ts';
 import { ROLE_CHANGES_MAX } from '../../../data/nodes.ts';
 import { TRACE_LINES_MAX } from '../../../data/trace-lines.ts';
 import { openRun } from '../../../story/run.ts';
-import { makeRun } from '../../../test-runs/index.ts';
+import { makeRun } from '../../../test-support/runs/index.ts';
 import { limitsReached } from './figures.ts';
 
 const base = makeRun({ operationCount: 10, outcome: 'pass' });

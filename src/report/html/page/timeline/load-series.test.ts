@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { collectReport } from '../../../data/index.ts';
 import { openRun, shades } from '../../../story/run.ts';
-import { makeLongRun } from '../../../test-runs/index.ts';
+import { makeLongRun } from '../../../test-support/runs/index.ts';
 import { layoutForLoad, wholeRun } from './layout.ts';
 import { fillBuckets, highestUsualRate, latencyScale, quantilesOf } from './load-series.ts';
 

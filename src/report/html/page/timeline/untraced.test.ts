@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { collectReport } from '../../../data/index.ts';
 import { hasRoles, openRun, type Run, readyMs } from '../../../story/run.ts';
-import { makeRun } from '../../../test-runs/index.ts';
+import { makeRun } from '../../../test-support/runs/index.ts';
 import { describeCondition } from './moment.ts';
 
 const base = makeRun({ operationCount: 200, outcome: 'pass' });
