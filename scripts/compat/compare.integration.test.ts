@@ -5,7 +5,7 @@ import { transformSync } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { makeFolder } from '../../test/support/resources.ts';
-import { commandLine, programs, type Recording } from './command.ts';
+import { commandLine, placeholder, programs, type RecordedCommand, type Recording } from './command.ts';
 import { compareCommands } from './compare.ts';
 import { prepareRecorder, readCommands } from './record.ts';
 import { SOURCE_VARIABLE } from './recorder.ts';
@@ -130,6 +130,70 @@ it('a part of a recording says nothing about a rare field of a file', async () =
 it('a summary loses a field even if another command still prints it', async () => {
   const { differences } = await compareWith(makeBuild('sometimes', { summary: 'code === 0 ? { code } : { code, note: { text: 1 } }' }));
   expect(differences).toMatchObject([{ field: 'standard output: note' }]);
+});
+
+describe('a field of the summary that depends on the timing of real processes', () => {
+  const field = 'standard output: downtime.fault';
+
+  /** Its command `NAME WORLD NUMBER` stores a plan of that world, unless it is `none`, and prints the field if `hasFault` holds. */
+  function buildWith(hasFault: string): Build {
+    const checkout = at('timing', Buffer.from(hasFault).toString('hex'));
+    const source = `
+      const [, , , world, number] = process.argv;
+      if (world !== 'none') require('node:fs').writeFileSync('plan.json', JSON.stringify({ world }));
+      console.log(JSON.stringify({ downtime: ${hasFault} ? { fault: 'kill' } : {} }));`;
+    write(join(checkout, programs.faultline), source);
+    return { checkout, tree: checkout };
+  }
+
+  /** The command lines at which the field is reported. On the release, each of them has printed it. */
+  async function reportedAt(lines: readonly string[], hasFault: string, isPart = false): Promise<string[]> {
+    const commands = lines.map(
+      (line, durationMs): RecordedCommand => ({
+        command: {
+          source: 'a test',
+          program: 'faultline',
+          args: line.split(' '),
+          cwd: `${placeholder('tmp')}/project`,
+          env: {},
+          inputs: [{ kind: 'folder', path: 'project' }],
+        },
+        result: { exitCode: 0, fields: ['standard output: downtime', field] },
+        durationMs,
+      }),
+    );
+    const options = { release: buildWith('true'), next: buildWith(hasFault), isPart, isListed: () => false };
+    const { differences } = await compareCommands({ ...recording, commands }, options);
+    for (const difference of differences) expect(difference).toMatchObject({ kind: 'field', field });
+    return differences.map(({ command }) => command.args.join(' '));
+  }
+
+  const fiveRealRuns = [1, 2, 3, 4, 5].map((number) => `run local ${number}`);
+
+  it.each(['run local 1', 'run namespaces 1', 'crash none 1'])('may be missing in each repeat of `%s`', async (line) => {
+    expect(await reportedAt([line, 'run simulated 2'], "number === '2'")).toEqual([]);
+  });
+
+  it('may be missing in all real runs but one', async () => {
+    expect(await reportedAt(fiveRealRuns, "number === '5'")).toEqual([]);
+  });
+
+  it('is lost if no command has it any more', async () => {
+    expect(await reportedAt(['run local 1'], 'false')).toEqual(['run local 1']);
+  });
+
+  it('is lost if many real runs had it, and now only simulated ones do', async () => {
+    expect(await reportedAt([...fiveRealRuns, 'run simulated 6'], "world === 'simulated'")).toEqual(['run local 1']);
+  });
+
+  it('is lost in a part of a recording only if it was common', async () => {
+    expect(await reportedAt(['run local 1'], 'false', true)).toEqual([]);
+    expect(await reportedAt(fiveRealRuns, 'false', true)).toEqual(['run local 1']);
+  });
+
+  it.each(['run simulated 1', 'report none 1'])('is lost if the deterministic command `%s` lacks it', async (line) => {
+    expect(await reportedAt([line, 'run local 2', 'run simulated 2'], "number === '2'")).toEqual([line]);
+  });
 });
 
 it('a sample has only steady commands, and finds a difference without the release', async () => {

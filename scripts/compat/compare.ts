@@ -14,7 +14,7 @@ import { type Replayed, replay } from './replay.ts';
 const REPEATS = 2;
 /** Many commands may lose the same field. Only the quickest ones are repeated. */
 const WITNESSES_MAX = 3;
-/** Among few commands, a rare field of a run may be missing by chance. So in a part of a recording, this many must have had it. */
+/** Among few commands, a rare field of a run may be missing by chance. So in a part of the commands, this many must have had it. */
 const COMMANDS_WITH_FIELD_MIN = 5;
 
 export interface ChangedExitCode {
@@ -62,6 +62,12 @@ interface Suspect<Difference> {
   readonly difference: Difference;
 }
 
+/** What the first run of a command on the new build has shown. */
+interface FirstResult {
+  readonly fields: ReadonlySet<string>;
+  readonly dependsOnTiming: boolean;
+}
+
 export async function compareCommands(recording: Recording, options: CompareOptions): Promise<Comparison> {
   const concurrency = availableParallelism();
   // A build without a newer edition needs no option, and may not know it.
@@ -97,12 +103,12 @@ async function findSuspects(
 ) {
   const exitCodes: Suspect<ChangedExitCode>[] = [];
   const fields = new Map<string, Suspect<LostField>[]>();
-  const remaining = new Set<string>();
+  const firstResults = new Map<RecordedCommand, FirstResult>();
   let doneCount = 0;
   const runOnce = async (recorded: RecordedCommand): Promise<void> => {
     const { command, result } = recorded;
-    const { exitCode, output, fields: fieldsNow, gotEdition } = await replay(recorded, recording, next, edition);
-    for (const field of fieldsNow) remaining.add(field);
+    const { exitCode, output, fields: fieldsNow, gotEdition, dependsOnTiming } = await replay(recorded, recording, next, edition);
+    firstResults.set(recorded, { fields: new Set(fieldsNow), dependsOnTiming });
     doneCount += 1;
     onProgress?.(doneCount, recording.commands.length);
     if (exitCode !== result.exitCode) {
@@ -121,11 +127,32 @@ async function findSuspects(
     exitCodes.push({ recorded, difference });
   };
   await pMap(recording.commands, runOnce, { concurrency });
-  const wasCommon = (field: string): boolean =>
-    recording.commands.filter(({ result }) => result.fields.includes(field)).length >= COMMANDS_WITH_FIELD_MIN;
-  const isLost = ({ difference: { field } }: Suspect<LostField>): boolean =>
-    belongsToSummary(field) || (!remaining.has(field) && (!isPart || wasCommon(field)));
+  const isLost = (suspect: Suspect<LostField>): boolean => isMoreThanChance(suspect, firstResults, isPart);
   return { exitCodes, fields: [...fields.values()].map((suspects) => suspects.filter(isLost)) };
+}
+
+/**
+ * Whether a missing field is evidence of a change. One command is enough only for the summary of a deterministic command. Any other field
+ * depends on the seed or on timing, and may be missing by chance in each repeat. Such a field is lost if no command has it any more. A
+ * field of a summary is also lost if it was common on real processes, and now only deterministic commands have it.
+ */
+function isMoreThanChance(
+  { recorded, difference: { field } }: Suspect<LostField>,
+  firstResults: ReadonlyMap<RecordedCommand, FirstResult>,
+  isPart: boolean,
+): boolean {
+  const dependsOnTiming = (command: RecordedCommand): boolean => firstResults.get(command)?.dependsOnTiming === true;
+  const isGoneFrom = (commands: readonly RecordedCommand[]): boolean => !commands.some((each) => firstResults.get(each)?.fields.has(field));
+  const wasCommonIn = (commands: readonly RecordedCommand[]): boolean =>
+    commands.filter(({ result }) => result.fields.includes(field)).length >= COMMANDS_WITH_FIELD_MIN;
+
+  const all = [...firstResults.keys()];
+  if (belongsToSummary(field)) {
+    if (!dependsOnTiming(recorded)) return true;
+    const real = all.filter(dependsOnTiming);
+    if (isGoneFrom(real) && wasCommonIn(real)) return true;
+  }
+  return isGoneFrom(all) && (!isPart || wasCommonIn(all));
 }
 
 /** The returned function says whether each repeat on the release has a property, and none on the new build. It makes each repeat once. */

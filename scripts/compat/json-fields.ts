@@ -5,13 +5,20 @@ import { pathsBelow } from './inputs.ts';
 
 const PRINTED = 'standard output';
 
-/** Call this before a command begins. The returned function takes the command's standard output, and gives the sorted fields. */
-export function watchJson(root: string, folders: readonly string[]): (stdout: string) => string[] {
+interface WrittenJson {
+  /** Sorted. */
+  readonly fields: string[];
+  /** The paths of the JSON files that the command has created or changed. */
+  readonly files: string[];
+}
+
+/** Call this before a command begins. When it has ended, call the returned function with its standard output. */
+export function watchJson(root: string, folders: readonly string[]): (stdout: string) => WrittenJson {
   const before = jsonFiles(root, folders);
   return (stdout) => {
-    const written = [...jsonFiles(root, folders)].filter(([file, modifiedAt]) => before.get(file) !== modifiedAt);
-    const ofFiles = written.flatMap(([file]) => fieldsOfDocument(documentName(file), readFileSync(file, 'utf8')));
-    return [...new Set([...fieldsOfDocument(PRINTED, stdout), ...ofFiles])].sort();
+    const files = [...jsonFiles(root, folders)].filter(([file, modifiedAt]) => before.get(file) !== modifiedAt).map(([file]) => file);
+    const ofFiles = files.flatMap((file) => fieldsOfDocument(documentName(file), readFileSync(file, 'utf8')));
+    return { fields: [...new Set([...fieldsOfDocument(PRINTED, stdout), ...ofFiles])].sort(), files };
   };
 }
 
@@ -56,8 +63,8 @@ function addPaths(value: unknown, path: string, paths: Set<string>): void {
 }
 
 /**
- * Whether a script may expect the field from each command that has printed it, like `runs[].leading.kind`. What a run's files and its own
- * lists contain depends on the faults that its seed has drawn, and a seed may give another run in each release.
+ * Whether a script may expect the field from each deterministic command that has printed it, like `runs[].leading.kind`. What a run's
+ * files and its own lists contain depends on the faults that its seed has drawn, and a seed may give another run in each release.
  */
 export function belongsToSummary(field: string): boolean {
   return field.startsWith(`${PRINTED}: `) && field.split('[]').length <= 2;

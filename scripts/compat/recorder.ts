@@ -77,11 +77,11 @@ function saveBeginning(
     inputs,
     ...(uid !== undefined && gid !== undefined && uid !== settings.uid && { user: { uid, gid } }),
   };
-  const fieldsAfter = watchJson(places.tmp, folders);
+  const jsonAfter = watchJson(places.tmp, folders);
   const startedAtMs = performance.now();
   return (exitCode, stdout) => {
     const durationMs = Math.round(performance.now() - startedAtMs);
-    const recorded: RecordedCommand = { command, result: { exitCode, fields: fieldsAfter(stdout) }, durationMs };
+    const recorded: RecordedCommand = { command, result: { exitCode, fields: jsonAfter(stdout).fields }, durationMs };
     writeFileSync(join(settings.commandsFolder, `${randomUUID()}.json`), JSON.stringify(recorded));
   };
 }

@@ -1,8 +1,9 @@
 /** Runs a recorded command on a build, in a new temporary folder. */
-import { chmodSync, lchownSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, lchownSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { execa } from 'execa';
+import { worldNamed } from '../../src/core/index.ts';
 import { programs, type RecordedCommand, type Recording, type Result, withPlaces } from './command.ts';
 import { takesNewestEdition } from './editions.ts';
 import { restoreInputs } from './inputs.ts';
@@ -18,6 +19,8 @@ export interface Replayed extends Result {
   readonly output: string;
   /** Whether the command got `--edition`. */
   readonly gotEdition: boolean;
+  /** Whether the command has tested real processes, so that even its summary depends on their timing. */
+  readonly dependsOnTiming: boolean;
 }
 
 /** `edition`: for a command that would otherwise have the build's newest one. */
@@ -29,7 +32,7 @@ export function replay({ command, durationMs }: RecordedCommand, recording: Reco
     const user = process.getuid?.() === 0 ? command.user : undefined;
     if (user !== undefined) for (const { path } of command.inputs) lchownSync(join(tmp, path), user.uid, user.gid);
     const folders = command.inputs.map(({ path }) => path).filter((path) => !path.includes('/'));
-    const fieldsAfter = watchJson(tmp, folders);
+    const jsonAfter = watchJson(tmp, folders);
     const variables = Object.entries(command.env).map(([name, value]) => [name, placed(value)]);
     const cwd = placed(command.cwd);
     const args = command.args.map(placed);
@@ -44,8 +47,23 @@ export function replay({ command, durationMs }: RecordedCommand, recording: Reco
       timeout: SLOWDOWN_MAX * durationMs + EXTRA_MS_MAX,
       reject: false,
     });
-    return { exitCode: timedOut || exitCode === undefined ? 'none' : exitCode, fields: fieldsAfter(stdout), output: all, gotEdition };
+    const { fields, files } = jsonAfter(stdout);
+    // `crash` always tests real processes, and stores no plan that would show it.
+    const dependsOnTiming = args[0] === 'crash' || files.some(isPlanOfRealRun);
+    return { exitCode: timedOut || exitCode === undefined ? 'none' : exitCode, fields, output: all, gotEdition, dependsOnTiming };
   });
+}
+
+/** The stored plan says where a run took place, whether an option, a suite or the default has chosen that world. */
+function isPlanOfRealRun(file: string): boolean {
+  if (basename(file) !== 'plan.json') return false;
+  try {
+    const { world } = JSON.parse(readFileSync(file, 'utf8'));
+    return typeof world === 'string' && !worldNamed(world).deterministic;
+  } catch {
+    // A command that was ended may have written half a plan.
+    return false;
+  }
 }
 
 /** The commands must not notice a CI job around them. Without extra certificates, Node starts much faster. */
