@@ -83,6 +83,7 @@ export * from './suite-keys.ts';
 export * from './system.ts';
 export * from './system-fields.ts';
 export * from './system-test.ts';
+export * from './task.ts';
 export * from './text.ts';
 export * from './time.ts';
 export * from './trace.ts';

@@ -3,8 +3,6 @@
  * run, and it logs each decision. Before a restart could repair a service that an earlier fault has
  * left stuck, it checks the recovery. If that check fails, no further fault follows, unless the
  * finding is known.
- *
- * The phases of a run use no promises, so a method that waits is a generator of callbacks.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -23,6 +21,7 @@ import {
   drawInteger,
   type FaultSpec,
   type FaultStep,
+  fromCallback,
   type Injection,
   type Ms,
   type NodeId,
@@ -33,7 +32,10 @@ import {
   type ServicePlan,
   type Span,
   servicePlanOf,
+  type Task,
+  TaskScope,
   toError,
+  waitMs,
 } from '../core/index.ts';
 import { aimedAtReplicas } from './aim-at-replicas.ts';
 import type { DecisionLog } from './decision-log.ts';
@@ -71,9 +73,6 @@ export interface ExecutorOptions {
   failed(error: Error): void;
 }
 
-/** Each yielded function calls `resume` when its wait is over. */
-type Task<Result = void> = Generator<(resume: () => void) => void, Result, void>;
-
 interface ActiveFault {
   readonly step: FaultStep;
   readonly injectedAtMs: Ms;
@@ -91,12 +90,12 @@ export class Executor {
   /** Since the last check of the recovery: the restarted services, and whether there was any other fault. */
   readonly #restarted = new Set<ServicePlan>();
   readonly #busySpans: Span[] = [];
+  readonly #scope = new TaskScope();
   #hasBrokenLinks = false;
   #backgroundCount = 0;
   #lastEndMs: Ms = 0;
   #stuckNodes: readonly NodeId[] | undefined;
   #hasFailedWait = false;
-  #isStopped = false;
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
@@ -119,26 +118,16 @@ export class Executor {
 
   /** Calls `done` when the script has ended or the system is stuck, unless `stop` was called. */
   run(script: Script, done?: () => void): void {
-    const task = this.#execute(script);
-    const resume = (): void => {
-      if (this.#isStopped) return;
-      let next: ReturnType<Task['next']>;
-      try {
-        next = task.next();
-      } catch (error) {
-        this.stop();
-        return this.#options.failed(toError(error));
-      }
-      if (next.done === true) done?.();
-      else next.value(resume);
-    };
-    resume();
+    this.#scope.run(this.#execute(script), done, (error) => {
+      this.stop();
+      this.#options.failed(toError(error));
+    });
   }
 
   /** Abandons the scripts. Their faults stay active until `beginMajorityPhase` or `healAll`. */
   stop(): void {
-    if (this.#isStopped) return;
-    this.#isStopped = true;
+    if (this.#scope.isCancelled) return;
+    this.#scope.cancel();
     this.#options.clients?.endRequests();
     for (const fault of this.#withoutDuration()) this.#logDuration(fault);
   }
@@ -159,7 +148,7 @@ export class Executor {
       // Without one of its voters, the cluster need not survive the next fault.
       const missing = this.#options.nemesis.missingVoters();
       if (missing.length > 0) this.#stuckNodes ??= missing.map(({ node }) => node);
-      if (this.#stuckNodes !== undefined || this.#isStopped) return;
+      if (this.#stuckNodes !== undefined || this.#scope.isCancelled) return;
       next = this.#nextCommand(script, result);
     }
   }
@@ -294,7 +283,7 @@ export class Executor {
   }
 
   *#sleep(ms: Ms): Task {
-    if (ms > 0) yield (resume) => void this.#options.clock.timer(roundMs(ms), resume);
+    if (ms > 0) yield* waitMs(this.#options.clock, roundMs(ms));
   }
 
   *#waitFor(condition: () => boolean, bound: Bound, pollMs: Ms = CONDITION_POLL_MS): Task<boolean> {
@@ -308,7 +297,7 @@ export class Executor {
 
   *#awaitEnd(id: string): Task {
     const fault = this.#active.get(id);
-    if (fault !== undefined) yield (resume) => void fault.waiters.push(resume);
+    if (fault !== undefined) yield* fromCallback((ended) => fault.waiters.push(ended));
   }
 
   /** This needs no bound, because each of these faults ends by itself. */
@@ -398,17 +387,10 @@ export class Executor {
     clients?.endRequests();
     const core = owing();
     if (core === undefined) return;
-    yield (resume) =>
-      judgeMajority(
-        core,
-        () => isDeepStrictEqual(owing(), core),
-        (goesOn) => {
-          this.#hasFailedWait = !goesOn;
-          if (!goesOn) this.#stuckNodes = [];
-          resume();
-        },
-        awaitedMs,
-      );
+    const isStillOwed = (): boolean => isDeepStrictEqual(owing(), core);
+    const goesOn = yield* fromCallback<boolean>((done) => judgeMajority(core, isStillOwed, done, awaitedMs));
+    this.#hasFailedWait = !goesOn;
+    if (!goesOn) this.#stuckNodes = [];
   }
 
   /** The reads go on beside the next scenario if they are slow. */
@@ -428,24 +410,15 @@ export class Executor {
     return okCount();
   }
 
-  *#fileOperationsOf(node: NodeId): Task<readonly OperationClass[]> {
-    let seen: readonly OperationClass[] = [];
-    yield (resume) =>
-      this.#options.nemesis.fileOperationsOf(node, (classes) => {
-        seen = classes;
-        resume();
-      });
-    return seen;
+  #fileOperationsOf(node: NodeId): Task<readonly OperationClass[]> {
+    return fromCallback((done) => this.#options.nemesis.fileOperationsOf(node, done));
   }
 
   *#judgeRecovery(isSilent: boolean): Task {
     const { judgeRecovery, clients } = this.#options;
     clients?.endRequests();
-    yield (resume) =>
-      judgeRecovery((hasRecovered) => {
-        if (!hasRecovered) this.#stuckNodes = [];
-        resume();
-      }, isSilent);
+    const hasRecovered = yield* fromCallback<boolean>((done) => judgeRecovery(done, isSilent));
+    if (!hasRecovered) this.#stuckNodes = [];
     if (this.#stuckNodes !== undefined) return;
     this.#restarted.clear();
     this.#hasBrokenLinks = false;
