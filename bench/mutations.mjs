@@ -49,7 +49,7 @@ const mutations = [
   ['src/store/campaigns.ts', 'newestMs < startedAt.getTime() ? startedAt', 'newestMs > 0 ? startedAt'],
   ['src/run/record/figures.ts', "if (ended !== 'ok' || overlapsAny(", 'if (overlapsAny(', 'src/campaign/gate/figures'],
   ['src/run/phases/liveness.ts', 'system.from !== undefined && okCount === 0', 'system.from !== undefined'],
-  ['src/run/phases/liveness.ts', 'return isHealed && !start.isReady;', 'return !start.isReady;', 'src/run/phases/late-starts'],
+  ['src/run/phases/late-starts.ts', 'return isHealed && !start.isReady;', 'return !start.isReady;', 'src/run/phases/late-starts'],
   ['src/campaign/merge.ts', "return outcome === 'inconclusive' || outcome === 'broken';", "return outcome === 'broken';"],
   ['src/nemesis/schedules/fault-subset.ts', "return randomFault.weight === 'soft' &&", 'return', 'src/campaign/explore/fault-subset'],
   ['src/campaign/sim/replay.ts', '(first.rule === first.checker || result.findings.some', '(result.findings.some'],

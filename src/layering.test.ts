@@ -179,6 +179,24 @@ describe('the layers of the architecture', () => {
     expect(files.filter((file) => file.startsWith('nodes/raft/')).length).toBeGreaterThan(10);
   });
 
+  describe('the kinds of run', () => {
+    it.each(['cluster', 'application'])('reaches %s only through kindOf', (kind) => {
+      const folder = `src/run/kinds/${kind}/`;
+      const importers = imports.filter(({ file, target }) => target.startsWith(folder) && !file.startsWith(folder));
+      expect([...new Set(importers.map(({ file }) => file))]).toEqual(['src/run/kinds/index.ts']);
+    });
+
+    it('asks in one place whether a run is of an application', () => {
+      // A plan's `workload.invariants` and `system.services` are optional. A resolved system always has services, so it is never asked.
+      const question =
+        /\.invariants\b|[{,]\s*invariants\s*[,}=]|\bservices\s*(?:[!=]==?\s*(?:undefined|null)|\?\.)|\bplan\.system\.services\b/;
+      const asking = files
+        .filter((file) => /^src\/run\/(phases|goals|clients|record|kinds\/cluster|kinds\/index)\b/.test(file))
+        .filter((file) => question.test(withoutComments(readFileSync(join(root, file), 'utf8'))));
+      expect(asking).toEqual(['src/run/kinds/index.ts']);
+    });
+  });
+
   it('keeps porcupine-wasm free of Faultline', () => {
     const folder = 'checkers/porcupine-wasm';
     const leaving = allSources(folder)

@@ -103,6 +103,14 @@ export function restartedByControl({ process, f, value }: HistoryEvent): NodeId[
   return Array.isArray(restarted) ? restarted.map(String) : undefined;
 }
 
+/** Queries bypass the faults of clients and are made when all is calm, so they say nothing about the load. */
+export function isQuery(
+  { hasGoals, workload }: { readonly hasGoals?: boolean; readonly workload: { readonly invariants?: readonly InvariantPlan[] } },
+  f: string,
+): boolean {
+  return hasGoals === true && workload.invariants?.some((invariant) => invariant.f === f) === true;
+}
+
 export const STORED_DATA_GOAL_ID = 'stored-data';
 
 /** The goal that stays open if an application has no invariant, so that each pass names this gap. Other systems do not have it. */

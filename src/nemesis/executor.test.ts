@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { awaitEnd, heal, inject, type Script, sleep } from '../core/index.ts';
+import { awaitEnd, fromCallback, heal, inject, type Script, sleep } from '../core/index.ts';
 import { asScenario } from './combinators.ts';
 import { DecisionLog } from './decision-log.ts';
 import { Executor } from './executor.ts';
@@ -29,10 +29,11 @@ function execute(script: (compute: (ms: number) => void) => Script, hasRecovered
     nemesis,
     decisions,
     readBack: { begin: () => void events.push('read back'), isDone: () => true },
-    judgeRecovery(done) {
-      events.push('check');
-      done(hasRecovered);
-    },
+    judgeRecovery: () =>
+      fromCallback((done) => {
+        events.push('check');
+        done(hasRecovered);
+      }),
     failed: ({ message }) => events.push(message),
   });
   const planOfChecker = decisions.planForCheckers();

@@ -60,12 +60,12 @@ export interface ExecutorOptions {
   readonly decisions: DecisionLog;
   readonly readBack: { begin(): void; isDone(): boolean };
   /**
-   * Interrupts the load to probe and query the services. Calls back with whether all have recovered.
+   * Interrupts the load to probe and query the services. Returns whether all have recovered.
    * `isSilent`: the load gets no answers now, so its earlier writes prove nothing.
    */
-  judgeRecovery(done: (hasRecovered: boolean) => void, isSilent: boolean): void;
-  /** Interrupts the load to probe the nodes that `core` leaves. Calls back with whether the faults may go on. Default: they may. */
-  judgeMajority?(core: CorePlan, isStillOwed: () => boolean, done: (goesOn: boolean) => void, awaitedMs?: Ms): void;
+  judgeRecovery(isSilent: boolean): Task<boolean>;
+  /** Interrupts the load to probe the nodes that `core` leaves. Returns whether the faults may go on. Default: they may. */
+  judgeMajority?(core: CorePlan, isStillOwed: () => boolean, awaitedMs?: Ms): Task<boolean>;
   readonly clients?: { request(request: ClientRequest): void; endRequests(): void } | undefined;
   /** Whether a node with a known hang may be restarted soon. That ends by itself. Default: no. */
   awaitsKnownHang?(): boolean;
@@ -124,7 +124,7 @@ export class Executor {
     });
   }
 
-  /** Abandons the scripts. Their faults stay active until `beginMajorityPhase` or `healAll`. */
+  /** Cancels the scripts, and a check that one of them waits for. Their faults stay active until `beginMajorityPhase` or `healAll`. */
   stop(): void {
     if (this.#scope.isCancelled) return;
     this.#scope.cancel();
@@ -388,7 +388,7 @@ export class Executor {
     const core = owing();
     if (core === undefined) return;
     const isStillOwed = (): boolean => isDeepStrictEqual(owing(), core);
-    const goesOn = yield* fromCallback<boolean>((done) => judgeMajority(core, isStillOwed, done, awaitedMs));
+    const goesOn = yield* judgeMajority(core, isStillOwed, awaitedMs);
     this.#hasFailedWait = !goesOn;
     if (!goesOn) this.#stuckNodes = [];
   }
@@ -417,7 +417,7 @@ export class Executor {
   *#judgeRecovery(isSilent: boolean): Task {
     const { judgeRecovery, clients } = this.#options;
     clients?.endRequests();
-    const hasRecovered = yield* fromCallback<boolean>((done) => judgeRecovery(done, isSilent));
+    const hasRecovered = yield* judgeRecovery(isSilent);
     if (!hasRecovered) this.#stuckNodes = [];
     if (this.#stuckNodes !== undefined) return;
     this.#restarted.clear();

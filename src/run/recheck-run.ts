@@ -35,7 +35,7 @@ import { doubts } from './checks/discount.ts';
 import { openCheckers, withRules } from './checks/open-checkers.ts';
 import { judgeGoals } from './goals/goal.ts';
 import { runGoals } from './goals/run-goals.ts';
-import { isUnavailable } from './phases/majority-phase.ts';
+import { isUnavailable } from './phases/unavailable.ts';
 import { atNamedLevel } from './plan/key-level.ts';
 import {
   builtInSystems,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type CorePlan, canServe, draw32, majorityOf, servingGroups } from '../../src/core/index.ts';
-import { isUnavailable, majorityNodes, unavailableResult, whyNoMajority, whyNoRecovery } from '../../src/run/phases/majority-phase.ts';
+import { isUnavailable, majorityNodes, unavailableResult, whyNoMajority, whyNoRecovery } from '../../src/run/phases/unavailable.ts';
 
 const nodesOf = (count: number) => Array.from({ length: count }, (_, i) => `n${i + 1}`);
 const lostOf = (...nodes: readonly string[]) => new Map(nodes.map((node) => [node, 'its disk is gone']));

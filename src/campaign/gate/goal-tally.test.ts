@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Goal, RunSummary } from '../../core/index.ts';
-import { type Probed, writeGoals } from '../../run/phases/recovery.ts';
+import { writeGoals } from '../../run/goals/write-goals.ts';
+import type { Probed } from '../../run/phases/recovery/write-probes.ts';
 import { checkCampaign, Gate } from './gate.ts';
 import { GoalTally } from './goal-tally.ts';
 

@@ -90,7 +90,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   function lineOfRun(lineStyle: TerminalOptions): string | undefined {
     const state = [...running.values()][0]?.();
     if (state === undefined) return undefined;
-    const { phase, scenario, overtime, leftMs, totalMs, ok, fail, info, faults, findings } = state;
+    const { phase, scenario, extensionReason, leftMs, totalMs, ok, fail, info, faults, findings } = state;
     const now = Date.now();
     if (!progress.isTerminal || now - lastTick.at >= 1000) {
       okPerSecond = Math.max(0, ((ok - lastTick.ok) * 1000) / Math.max(1, now - lastTick.at));
@@ -100,7 +100,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
       {
         phase,
         scenario,
-        extensionReason: overtime,
+        extensionReason,
         elapsedMs: leftMs === undefined || totalMs === undefined ? now - startedAt : totalMs - leftMs,
         ...defined({ totalMs }),
         okPerSecond: Math.round(okPerSecond),

@@ -47,6 +47,7 @@ export interface ThreadsOptions {
   readonly system: ResolvedSystem;
   readonly workload: Workload;
   readonly recorder: Recorder;
+  readonly rules: { readonly mayChooseNodes: boolean };
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Receives warnings from the system's client to the user. */
   readonly warn?: (message: string) => void;
@@ -114,8 +115,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       scenarioLoad,
       ...clientRulesOf(system),
       note,
-      // Actions and queries go to the node that they are given.
-      ...(plan.workload.invariants === undefined && {
+      ...(more.rules.mayChooseNodes && {
         routes,
         mayDiscover: servicesWithClients(system).some(({ nodes }) => nodes.ports !== undefined),
       }),

@@ -18,10 +18,15 @@ export interface KeyRead {
   readonly sinceMs: Ms;
 }
 
+interface ReadBackRules {
+  readonly readsKeysBack: boolean;
+}
+
 export class ReadBack {
   readonly #plan: Plan;
   readonly #workload: Workload;
   readonly #clock: Clock;
+  readonly #rules: ReadBackRules;
   /** Since the last `begin`. The latest write comes last. */
   readonly #written = new Set<string>();
   readonly #kindsOfLoad = new Set<string>();
@@ -34,7 +39,8 @@ export class ReadBack {
   readonly #waiting: (() => void)[] = [];
   #timeout: Timer | undefined;
 
-  constructor(plan: Plan, workload: Workload, clock: Clock) {
+  constructor(plan: Plan, workload: Workload, clock: Clock, rules: ReadBackRules) {
+    this.#rules = rules;
     this.#plan = plan;
     this.#workload = workload;
     this.#clock = clock;
@@ -112,8 +118,8 @@ export class ReadBack {
   /** Undefined if the load has no read that can be aimed at the key. */
   #findRead(key: string): Operation | undefined {
     const { operations, remember, finalReads } = this.#workload;
-    // Queries have their own deadlines, and a client with a memory reads on from its own position.
-    if (this.#plan.workload.invariants !== undefined || remember !== undefined) return undefined;
+    // A client with a memory reads on from its own position.
+    if (!this.#rules.readsKeysBack || remember !== undefined) return undefined;
     const plain = Object.entries(operations)
       .filter(([, kind]) => kind.readOnly === true && kind.keyless !== true && kind.value === undefined)
       .map(([f]): Operation => ({ f, key, value: null, readOnly: true }));

@@ -49,13 +49,14 @@ interface ScenarioLoadOptions {
   readonly workload: Workload;
   readonly clock: Clock;
   readonly system: ResolvedSystem;
+  readonly rules: { readonly scenariosSteerClients: boolean };
   loadFromMs(): Ms;
 }
 
 /** Undefined for a run without scenarios that look for their situations. */
 export function openScenarioLoad(options: ScenarioLoadOptions): ScenarioLoad | undefined {
-  const { plan } = options;
-  const isWanted = hasDefault(plan, 'situations') && plan.aims?.agenda?.checksRecovery === true && plan.system.services === undefined;
+  const { plan, rules } = options;
+  const isWanted = hasDefault(plan, 'situations') && plan.aims?.agenda?.checksRecovery === true && rules.scenariosSteerClients;
   return isWanted ? new ScenarioLoad(options) : undefined;
 }
 

@@ -1,9 +1,9 @@
 /** What each node of a trial has last reported, in its trace or its status. Each fault has a nemesis of its own, which begins with these. */
 import type { Cluster } from '../../cluster/index.ts';
-import { type NodeId, type NodeObservation, type ResolvedSystem, serviceOf } from '../../core/index.ts';
+import { type NodeId, type NodeObservation, type ResolvedSystem, serviceOf, toPromise } from '../../core/index.ts';
 import type { Nemesis } from '../../nemesis/index.ts';
 import { watchSnapshotLines } from '../phases/node-watch.ts';
-import { askNodes, type StatusResponses } from '../phases/statuses.ts';
+import { askNodes } from '../phases/statuses.ts';
 
 export class NodeReports {
   readonly #cluster: Cluster;
@@ -30,7 +30,7 @@ export class NodeReports {
 
   async readStatuses(nodes: readonly NodeId[]): Promise<void> {
     const polled = { askedAtMs: this.#cluster.clock.now() };
-    const bodies = await new Promise<StatusResponses>((resolve) => askNodes(this.#cluster, this.#system, nodes, resolve));
+    const bodies = await toPromise(askNodes(this.#cluster, this.#system, nodes));
     for (const [node, body] of bodies) {
       const status = body === undefined ? undefined : serviceOf(this.#system, node).observation.readStatus?.(body);
       if (status !== undefined) this.#observe(node, { hasReplica: true, ...status, polled });

@@ -1,4 +1,5 @@
 /** What the steps of `doctor` share: the cluster, clients that say why an operation failed, and the report. */
+
 import type { StartOptions } from '../../cluster/index.ts';
 import type { RealCluster } from '../../cluster/local/index.ts';
 import {
@@ -23,6 +24,7 @@ import { slowOpenWarning } from '../../system/resolve.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
+import { kindOf } from '../kinds/index.ts';
 import type { TriedStep } from './tried-step.ts';
 import type { TriedSystem } from './try-faults.ts';
 
@@ -96,6 +98,7 @@ export class Trial {
     this.#threadCount += 1;
     const [thread] = openThreads({
       plan: patient,
+      rules: kindOf(plan).load,
       cluster: hasActions
         ? this.cluster
         : { ...this.cluster, connect: (name, node) => this.#watch(this.cluster.connect(name, node), node) },

@@ -13,6 +13,8 @@ import {
   nodesForClients,
   serviceOf,
   stdioOf,
+  toError,
+  toPromise,
   worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
@@ -43,12 +45,12 @@ export async function tryWithoutFaults(trial: Trial, cluster: LocalCluster): Pro
 
 /** The cluster was opened, so the target has consented and its nodes answer. */
 export async function tryAttached(trial: Trial, { name, pid, container, reset }: Attachment): Promise<void> {
-  const { plan, system } = trial.expansion;
+  const { system } = trial.expansion;
   trial.report({ what: `the target consents: its mark says ${name}`, works: true });
   trial.report({ what: `${trial.nodes.join(', ')} ${trial.nodes.length === 1 ? 'answers' : 'answer'}`, works: true });
   const marked = container === undefined ? 'the process that `pid` names' : 'its container';
   if (pid !== undefined) trial.report({ what: `each address leads to ${marked}`, works: true });
-  const failed = await trial.call((done) => startNodes(trial.cluster, plan.system, () => trial.options(), done));
+  const failed = await tryStart(trial);
   const what = 'the data of the run is prepared';
   if (failed !== undefined) trial.stop(what, describeFailure(failed));
   if ((reset ?? system.services[0].nodes.prepare) !== undefined) trial.report({ what, works: true });
@@ -59,11 +61,17 @@ export async function tryAttached(trial: Trial, { name, pid, container, reset }:
   await agree(trial, before);
 }
 
+/** Returns the first error. */
+function tryStart(trial: Trial): Promise<Error | undefined> {
+  const starting = startNodes(trial.cluster, trial.expansion.plan.system, () => trial.options());
+  return toPromise(starting).then(() => undefined, toError);
+}
+
 async function start(trial: Trial): Promise<void> {
   const from = performance.now();
-  const { plan, system } = trial.expansion;
+  const { system } = trial.expansion;
   // The failure of a bootstrap comes when all nodes of its service are up.
-  const failed = await trial.call((done) => startNodes(trial.cluster, plan.system, () => trial.options(), done));
+  const failed = await tryStart(trial);
   const hasBootstrap = system.services.length === 1 && system.services[0].nodes.bootstrap !== undefined;
   const areUp = trial.nodes.every((node) => trial.cluster.state(node) === 'up');
   const what = trial.nodes.length === 1 ? 'a node starts, listens and answers' : `${trial.nodes.length} nodes start, listen and answer`;

@@ -21,6 +21,7 @@ import {
   notesDurable,
   servicePlanOf,
   stateUnder,
+  toPromise,
 } from '../../core/index.ts';
 import { createNemesis, type Nemesis, unmetNeed } from '../../nemesis/index.ts';
 import { formatDuration } from '../../report/index.ts';
@@ -28,7 +29,8 @@ import { FaultCheck } from '../checks/fault-check.ts';
 import type { ClientProgram } from '../client-program/client-program.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
-import { awaitConvergence, convergenceBound } from '../phases/majority-phase.ts';
+import { kindOf } from '../kinds/index.ts';
+import { awaitConvergence, convergenceBound } from '../phases/recovery/convergence.ts';
 import { type Expansion, faultSupport } from '../plan/expand.ts';
 import { needsPrivateMounts } from '../plan/power-cuts.ts';
 import type { NodeReports } from './node-reports.ts';
@@ -204,7 +206,7 @@ class FaultTrial {
     const { plan, system } = this.#expansion;
     const cluster = this.#cluster;
     const nodes = plan.system.nodes.filter((node) => cluster.lost(node) === undefined);
-    await new Promise((resolve) => awaitConvergence({ cluster, system, asked: () => nodes, bound: convergenceBound(plan) }, resolve));
+    await toPromise(awaitConvergence({ cluster, system, asked: () => nodes, bound: convergenceBound(plan) }));
     await this.#reports.readStatuses(nodes);
   }
 
@@ -223,7 +225,13 @@ class FaultTrial {
   /** The clients first get time to connect: a server that a kill has missed can be reached only by a connection that is already open. */
   async #underLoad<Result>(kind: string, act: (nemesis: Nemesis) => Promise<Result>): Promise<Result> {
     const { plan, system } = this.#expansion;
-    const threads = openThreads({ ...this.#expansion, cluster: this.#cluster, recorder: this.#recorder, note: () => {} });
+    const threads = openThreads({
+      ...this.#expansion,
+      cluster: this.#cluster,
+      recorder: this.#recorder,
+      rules: kindOf(plan).load,
+      note: () => {},
+    });
     let isPolling = isForScenarios(system.catalog.faults?.[kind]);
     const polls = plan.system.nodes.map(async (node) => {
       while (isPolling) await Promise.all([this.#reports.readStatuses([node]), delay(POLL_MS)]);

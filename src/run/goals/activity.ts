@@ -8,6 +8,7 @@ import {
   getOrInsert,
   type HistoryEvent,
   isJsonObject,
+  isQuery,
   type JsonObject,
   type Links,
   type LinkUse,
@@ -24,7 +25,6 @@ import {
   stateUnder,
   worldNamed,
 } from '../../core/index.ts';
-import { isQuery, isUnanswered } from './application-goals.ts';
 import { CatchUp } from './catch-up.ts';
 import { ReadRouting } from './read-routing.ts';
 
@@ -36,6 +36,8 @@ interface ActivityOptions {
   readonly clock: Clock;
   readonly links: Pick<Links, 'used'>;
   readonly errors: Readonly<Record<string, ErrorMeaning>>;
+  /** Whether an HTTP status counts as a node's own refusal only if it also came before the faults. Default: no. */
+  readonly distrustsNewStatuses?: boolean;
   leaders(): readonly NodeId[];
   /** Whether the node is down or paused. It may still serve just after its fault has begun, and again before that ends. */
   isStopped(node: NodeId): boolean;
@@ -52,6 +54,11 @@ export function seesLinks(plan: Plan): boolean {
 /** The nodes that a fault's target names, by themselves or as ends of links. */
 function nodesIn(target: readonly string[]): string[] {
   return [...new Set(target.flatMap((text) => Object.values(parseLink(text) ?? { text })))];
+}
+
+/** Whether a call got no answer, or a 5xx. Any other error may be the application's way to say no. */
+export function isUnanswered(error: string): boolean {
+  return /^(?:timeout|reset|refused|interrupted|http-5\d\d)$/.test(error);
 }
 
 const answeringErrors: readonly string[] = ['not-leader', 'rejected-midway', 'unexpected'];
@@ -185,11 +192,11 @@ export class Activity implements NodeActivity {
     this.#startedAtMs.set(node, nowMs);
   }
 
-  /** Many applications answer any exception with a 400. So a status counts as their own no only if it also came without a fault. */
+  /** Whether a node that ends an operation with this error works, and has only turned the operation down. */
   isOwnRefusal(f: string, error: string): boolean {
-    const { plan, errors } = this.#options;
+    const { errors, distrustsNewStatuses = false } = this.#options;
     const isNewStatus = error.startsWith('http-') && this.errorsBeforeFaults.get(f)?.has(error) !== true;
-    return isAnswer(error, errors) && !(plan.workload.invariants !== undefined && isNewStatus);
+    return isAnswer(error, errors) && !(distrustsNewStatuses && isNewStatus);
   }
 
   lacksProgress(node: NodeId): boolean {

@@ -8,21 +8,11 @@ import {
   type ResolvedSystem,
   servicePlanOf,
   servicesWithClients,
-  worldNamed,
 } from '../../core/index.ts';
-import { seesLinks } from './activity.ts';
 import { goal } from './goal.ts';
 
 /** From here on, Linux chooses ports itself, so no description can declare them. */
 const EPHEMERAL_PORT_MIN = 32_768;
-
-/** Links that pass no proxy are not seen, and so have no goals that could say that they were never reset. */
-export function unseenLinkGoals(plan: Plan): Goal[] {
-  if (seesLinks(plan) || plan.system.services !== undefined || plan.system.nodes.length === 1) return [];
-  const text = { what: 'connections between nodes are reset', test: 'resets between nodes', lack: 'the faults include no reset' };
-  const advice = worldNamed(plan.world).startsNodes ? 'Add reset to the faults' : 'Test these in a run without --attach';
-  return [goal({ ...text, required: false, advice }, false)];
-}
 
 /** This goal exists only while it is open. Like other goals of links, it is required only if the run chooses its faults. */
 export function undeclaredPortGoal(plan: Plan, { from, to, port }: PortLink): Goal {

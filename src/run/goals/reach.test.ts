@@ -1,11 +1,19 @@
 /** The load reaches every node, or the run says that it did not. */
 import { describe, expect, it } from 'vitest';
 import type { ClusterObserver } from '../../cluster/index.ts';
-import type { AttemptResult, CheckerResult, FaultReport, HistoryEvent, Operation, Plan } from '../../core/index.ts';
+import {
+  type AttemptResult,
+  type CheckerResult,
+  type FaultReport,
+  type HistoryEvent,
+  type Operation,
+  type Plan,
+  TaskScope,
+} from '../../core/index.ts';
 import { findingsInOrder } from '../../findings/index.ts';
 import { withSilentNodes } from '../checks/silent-nodes.ts';
 import { ClientRoutes } from '../clients/client-routes.ts';
-import { readEverywhere } from '../phases/final-reads.ts';
+import { type FinalReadsResult, readEverywhere } from '../phases/recovery/final-reads.ts';
 import { describeValues } from '../phases/statuses.ts';
 import { ScriptedSystem } from '../test-support/script.ts';
 import { simulatedPlan } from '../test-support/simulated.ts';
@@ -47,8 +55,9 @@ describe('a client whose home node has turned a write down', () => {
 describe('a final read that changes something', () => {
   function drain(script: readonly AttemptResult[], nodes = ['n2']) {
     const system = new ScriptedSystem(script);
-    let result: Parameters<Parameters<typeof readEverywhere>[1]>[0] | undefined;
-    readEverywhere({ threads: [system.thread(0)], nodes, operations: [dequeue], clock: system.clock, boundMs: 9000 }, (ended) => {
+    let result: FinalReadsResult | undefined;
+    const reads = readEverywhere({ threads: [system.thread(0)], nodes, operations: [dequeue], clock: system.clock, boundMs: 9000 });
+    new TaskScope().run(reads, (ended) => {
       result = ended;
     });
     system.clock.run(20_000);

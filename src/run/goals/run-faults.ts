@@ -1,8 +1,8 @@
 /** Connects the phases of a run to the runner of its scenarios and the executor, and decides when the load ends. */
 import {
   type Bound,
-  type Done,
   type FaultReport,
+  fromDone,
   fromSteps,
   type Goal,
   type Ms,
@@ -14,6 +14,7 @@ import {
   type ServicePlan,
   type Span,
   sleep,
+  type Task,
   waitFor,
 } from '../../core/index.ts';
 import {
@@ -28,9 +29,9 @@ import {
   type ScenarioVerdict,
 } from '../../nemesis/index.ts';
 import type { ScenarioLoad } from '../clients/scenario-load.ts';
-import type { MajorityResult } from '../phases/majority-phase.ts';
+import { kindOf } from '../kinds/index.ts';
+import type { MajorityResult } from '../phases/majority-check.ts';
 import type { Activity } from './activity.ts';
-import { unseenLinkGoals } from './cluster-goals.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { lastingServicesOf, linksInUse } from './places.ts';
@@ -40,7 +41,7 @@ import { sentGoal } from './script-goals.ts';
 import { loadOwedMs, UPGRADE_EXTENSION_MAX_MS } from './upgrades.ts';
 
 /** How much longer the load may go on to reach `limits.minOk`. */
-const LOAD_OVERTIME: Bound = { ms: 60_000 };
+const LOAD_EXTENSION: Bound = { ms: 60_000 };
 
 interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'>, PlannedViewOptions {
   readonly clients?: ScenarioLoad | undefined;
@@ -66,21 +67,13 @@ export class RunFaults {
   #final: { readonly faults: readonly FaultReport[]; readonly majority: MajorityResult | undefined } | undefined;
 
   constructor(options: RunFaultsOptions) {
-    const { plan, system, activity } = options;
+    const { plan, system } = options;
     this.#options = options;
     this.#services = lastingServicesOf(plan);
     this.#adviceOnPowerCuts = adviceOnPowerCuts(options);
     const view = this.#createView();
     this.#runner = new ScenarioRunner(view, (name) => scenarioChecks(name, plan, system));
-    const judgeRecovery: ExecutorOptions['judgeRecovery'] = (done, isSilent) => {
-      if (isSilent) activity.silentAtMs = options.clock.now();
-      options.judgeRecovery((hasRecovered) => {
-        // The probes of a cluster may all go to its leader.
-        if (hasRecovered && plan.system.services !== undefined) activity.allRecovered();
-        done(hasRecovered);
-      }, isSilent);
-    };
-    this.#executor = new Executor({ ...options, view, judgeRecovery });
+    this.#executor = new Executor({ ...options, view });
   }
 
   /** Whether a node has not recovered from a fault, so that the final checks must see it as it is. */
@@ -122,12 +115,12 @@ export class RunFaults {
     this.#executor.stop();
   }
 
-  beginMajorityPhase(done: Done): void {
-    this.#executor.beginMajorityPhase(done);
+  beginMajorityPhase(): Task {
+    return fromDone((done) => this.#executor.beginMajorityPhase(done));
   }
 
-  healAll(done: Done): void {
-    this.#executor.healAll(done);
+  healAll(): Task {
+    return fromDone((done) => this.#executor.healAll(done));
   }
 
   /** From now on, the service of this node gets neither goals nor faults, like a job. */
@@ -144,8 +137,9 @@ export class RunFaults {
     const goals = [...this.#options.nemesis.missingVoters().map(returnGoal), ...ofScenarios.map(withRemedy)];
     const script = requiredScriptOf(plan);
     if (script !== undefined) goals.push(sentGoal(script.length, script.length - sentCount()));
-    if (plan.aims?.only === undefined) goals.push(...unseenLinkGoals(plan));
-    const cutShort = this.isStuck && plan.workload.invariants !== undefined ? openGoals(goals) : [];
+    const { load, topology } = kindOf(plan);
+    if (plan.aims?.only === undefined) goals.push(...topology.linkGoals(plan));
+    const cutShort = this.isStuck && load.defersGoalsWhenStuck ? openGoals(goals) : [];
     const advice = 'Follow the advice of the other checks first: the faults ended early because of them';
     return {
       results: results.map((result) => this.#withoutMoreTime(result)),
@@ -205,7 +199,7 @@ export class RunFaults {
     this.#waitsFor = 'to reach limits.minOk';
     // On a slow machine, the time limit may pass before the wanted number of operations has succeeded.
     const { minOk = 0 } = plan.limits;
-    yield* waitFor(() => counts.okInLoad >= minOk || isDecided(), LOAD_OVERTIME);
+    yield* waitFor(() => counts.okInLoad >= minOk || isDecided(), LOAD_EXTENSION);
     this.#waitsFor = 'to send all operations';
     yield* this.#finishScript();
   }
@@ -215,7 +209,7 @@ export class RunFaults {
     const { plan, sentCount } = this.#options;
     const script = requiredScriptOf(plan);
     if (script === undefined) return;
-    const bound = { ms: LOAD_OVERTIME.ms + script.length * plan.load.operationTimeoutMs };
+    const bound = { ms: LOAD_EXTENSION.ms + script.length * plan.load.operationTimeoutMs };
     yield* waitFor(() => sentCount() === script.length, bound);
   }
 

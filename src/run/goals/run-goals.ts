@@ -14,15 +14,12 @@ import {
 } from '../../core/index.ts';
 import { isAddedTask } from '../../nemesis/index.ts';
 import { describeEffectiveFaults, FAULTS_GOAL, formatCount, plural } from '../../report/index.ts';
-import { applicationGoals, connectTimeoutGoals } from './application-goals.ts';
+import { kindOf } from '../kinds/index.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { reachGoals } from './reach.ts';
 import { answerGoals } from './script-goals.ts';
 import { upgradeGoals } from './upgrades.ts';
-
-/** So many failures without a fault, and no success, are not bad luck. */
-const FAILURES_MIN = 20;
 
 /** `unavailable`: service was impossible in theory, so the operations that this prevented are not required. */
 export function runGoals(
@@ -34,6 +31,7 @@ export function runGoals(
 ): Goal[] {
   const counted = countedFaults(plan, faults);
   const script = requiredScriptOf(plan);
+  const { load, topology } = kindOf(plan);
   const isServed = okCountOf(counts) > 0 && !unavailable;
   return [
     ...activeFaultGoals(faults),
@@ -42,10 +40,10 @@ export function runGoals(
     ...loadSizeGoals(plan, counts),
     ...(isServed && counted.length > 0 ? [serviceGoal(plan, counts)] : []),
     ...(isServed && script === undefined
-      ? [...dataGoals(counts), ...operationGoals(plan, counts), ...reachGoals(plan, faults, history)]
+      ? [...dataGoals(counts), ...load.operationGoals(plan, counts), ...reachGoals(plan, faults, history)]
       : []),
-    ...applicationGoals(plan, faults, history),
-    ...connectTimeoutGoals(plan, faults),
+    ...load.historyGoals(plan, faults, history),
+    ...topology.faultGoals(plan, faults),
     ...upgradeGoals(faults, counts.lastChangeMs ?? 0),
   ];
 }
@@ -137,21 +135,6 @@ function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults, 
     advice: `${remedy}, or lower limits.minOkDuringFaults`,
   };
   return goal(text, okDuringFaults >= minOkDuringFaults && succeeded);
-}
-
-/** These goals exist only while they are open. Actions have their own, and `dataGoals` speaks if no change succeeds at all. */
-function operationGoals({ hasGoals, workload }: Plan, { neverDone, okChanges }: LoadCounts): Goal[] {
-  if (hasGoals !== true || workload.invariants !== undefined || okChanges === 0) return [];
-  return [...(neverDone ?? [])].map(([f, errors]) => {
-    const text = {
-      what: `an operation ${f} succeeds`,
-      test: `operations ${f}`,
-      lack: `no ${f} succeeded, and ${errors.length} failed while no fault was active (${[...new Set(errors)].join(', ')})`,
-      required: errors.length >= FAILURES_MIN,
-      advice: `Let the client carry out ${f}, or name the others in \`operations\``,
-    };
-    return goal(text, false);
-  });
 }
 
 /** If each read finds nothing, nearly every order explains it. */

@@ -1,11 +1,12 @@
 /**
- * The phases of a cluster that starts on the files of a crash: it reads what is left, writes, restarts in good order, and reads again.
+ * The phases of a cluster that starts on the files of a crash: it reads what is left, writes, restarts gracefully, and reads again.
  * Some damage shows only at the second start. The history continues the one from before the crash.
  */
 
 import type { NodeDeath } from '../../cluster/index.ts';
 import { processesOf } from '../../cluster/index.ts';
 import {
+  all,
   type ClientEvent,
   Deadline,
   type Done,
@@ -13,25 +14,34 @@ import {
   FaultlineError,
   type FaultReport,
   type Finding,
+  finalOperations,
+  fromCallback,
+  fromDone,
   type Ms,
   type NodeId,
   nodesForClients,
   type Operation,
   otherKeys,
-  type Plan,
   servicesOf,
-  type Workload,
+  type Task,
+  TaskScope,
+  waitForExpiry,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
+import { perform } from '../clients/thread-tasks.ts';
+import { kindOf } from '../kinds/index.ts';
+import type { LoadRules } from '../kinds/run-kind.ts';
 import { allowsStaleReads } from '../plan/key-level.ts';
-import { ConvergenceWrites } from './convergence-writes.ts';
-import { readUntilEqual } from './equal-reads.ts';
-import { type FinalReadsResult, finalRounds, readEverywhere } from './final-reads.ts';
-import { awaitConvergence, type Convergence } from './majority-phase.ts';
+import { driveCluster, type RunPhases } from './drive.ts';
 import { brokenResult, type RunPhasesResult } from './phases-result.ts';
-import { FIRST_PROBE } from './recovery.ts';
-import type { drivePhases, RunPhasesOptions } from './run-phases.ts';
+import { awaitConvergence } from './recovery/convergence.ts';
+import { ConvergenceWrites } from './recovery/convergence-writes.ts';
+import { readUntilEqual } from './recovery/equal-reads.ts';
+import { readEverywhere } from './recovery/final-reads.ts';
+import { FIRST_PROBE } from './recovery/write-probes.ts';
+import type { RunPhasesOptions } from './run-parts.ts';
+import type { drivePhases } from './run-phases.ts';
 import { startNodes } from './start-nodes.ts';
 import { describeStatuses } from './statuses.ts';
 
@@ -63,49 +73,26 @@ export interface BeforeCrash {
 /** Each step may take the plan's `readyTimeoutMs`. */
 export function phasesAfterCrash(before: BeforeCrash): typeof drivePhases {
   return (options, begun, done) => {
-    let result: RunPhasesResult | undefined;
-    options.cluster.drive(
-      (finish) => {
-        const recovery = new Recovery(options, before, (ended) => {
-          result ??= ended;
-          finish();
-        });
-        const progress = {
-          phase: 'heal',
-          leftMs: undefined,
-          totalMs: undefined,
-          faults: [],
-          leader: undefined,
-          reportsRoles: false,
-        } as const;
-        const fail = (error: unknown): void => recovery.end(error);
-        begun({
-          interrupt: fail,
-          fail,
-          endLoad: () => {},
-          lagged: () => {},
-          progress: () => progress,
-          scenariosEndedBy: () => undefined,
-          isUndisturbed: () => false,
-        });
-        recovery.run().then(() => recovery.end(), fail);
-      },
-      (error) => done(result !== undefined && error === undefined ? result : brokenResult(error, 'the run did not come to its end')),
-    );
+    const start = (finish: (result: RunPhasesResult) => void): void => {
+      const recovery = new Recovery(options, before, finish);
+      begun(controlOf(recovery));
+      recovery.start();
+    };
+    driveCluster(options.cluster, start, done);
   };
 }
 
-/** Actions go on where those before the crash ended. An id that was sent again would look like a duplicate, or hide a lost write. */
-function continuing(workload: Workload, plan: Plan, events: readonly ClientEvent[]): Workload {
-  const ofRun = workload.invariants === undefined ? undefined : workload.forRun?.(plan);
-  if (ofRun === undefined) return workload;
-  const sent = new Map<number, Operation>();
-  for (const { type, process, f, value } of events) {
-    if (type === 'invoke') sent.set(process, { f, value, readOnly: ofRun.operations[f]?.readOnly === true });
-    const operation = sent.get(process);
-    if (operation !== undefined) ofRun.remember?.(undefined, operation, type === 'ok' ? { type, value } : { type: 'info', error: 'reset' });
-  }
-  return { ...workload, forRun: () => ofRun };
+/** These phases have no load and no faults, so they can only be ended. */
+function controlOf(recovery: Recovery): RunPhases {
+  return {
+    interrupt: (why) => recovery.end(why),
+    fail: (error) => recovery.end(error),
+    endLoad: () => {},
+    lagged: () => {},
+    progress: () => ({ phase: 'heal', leftMs: undefined, totalMs: undefined, faults: [], leader: undefined, reportsRoles: false }),
+    scenariosEndedBy: () => undefined,
+    isUndisturbed: () => false,
+  };
 }
 
 class Failure {
@@ -126,14 +113,17 @@ class Recovery {
   readonly #limitMs: Ms;
   /** The isolated nodes that have failed to serve. Nothing more is asked of them. */
   readonly #leftOut = new Set<NodeId>();
+  readonly #rules: LoadRules;
+  readonly #scope = new TaskScope();
   #crash: FaultReport;
-  #isOver = false;
 
   constructor(options: RunPhasesOptions, before: BeforeCrash, done: (result: RunPhasesResult) => void) {
     const { plan, cluster, recorder, workload } = options;
     this.#options = options;
     this.#before = before;
     this.#done = done;
+    const rules = kindOf(plan).load;
+    this.#rules = rules;
     this.#limitMs = plan.phases.readyTimeoutMs;
     for (const name of ['set-up', 'safety'])
       recorder.repeat({ index: 0, time: 0, process: 'nemesis', type: 'info', f: 'phase', value: { name } });
@@ -151,10 +141,10 @@ class Recovery {
     const { concurrency } = plan.load;
     const lastProcess = before.events.reduce((max, { process }) => Math.max(max, process), 0);
     const firstProcess = concurrency * (Math.floor(lastProcess / concurrency) + 1);
-    this.#threads = openThreads({ ...options, workload: continuing(workload, plan, before.events), firstProcess });
+    this.#threads = openThreads({ ...options, workload: rules.continueWorkload(workload, plan, before.events), rules, firstProcess });
     let attempt = FIRST_PROBE;
     const drawWrite = (thread: ClientThread): Operation | undefined => thread.probeWrite(attempt++, undefined);
-    this.#convergenceWrites = new ConvergenceWrites({ ...options, clock: cluster.clock, threads: this.#threads, drawWrite });
+    this.#convergenceWrites = new ConvergenceWrites({ ...options, clock: cluster.clock, threads: this.#threads, rules, drawWrite });
     cluster.observe({
       failed: (error) => this.end(error),
       finished: (node) => {
@@ -170,27 +160,36 @@ class Recovery {
     });
   }
 
-  async run(): Promise<void> {
+  start(): void {
+    this.#scope.run(
+      this.#recover(),
+      () => this.end(),
+      (error) => this.end(error),
+    );
+  }
+
+  *#recover(): Task {
     const { plan, cluster, recorder, clientProgram } = this.#options;
-    await this.#start(this.#before.isBootstrapped, 'first');
-    if (clientProgram !== undefined) await promised((done) => clientProgram.whenReady(done));
+    yield* this.#startNodes(this.#before.isBootstrapped, 'first');
+    if (clientProgram !== undefined) yield* fromCallback((ready) => clientProgram.whenReady(ready));
     this.#crash = { ...this.#crash, endedAtMs: cluster.clock.now() };
     recorder.nemesis('fault-end', { id: this.#crash.id, state: 'in-force' });
-    if (plan.workload.invariants === undefined) await this.#orWithoutIsolated(() => this.#read());
-    await this.#orWithoutIsolated(() => this.#write());
+    if (this.#rules.readsFirstAfterCrash) yield* this.#orWithoutIsolated(() => this.#read());
+    yield* this.#orWithoutIsolated(() => this.#write());
     recorder.nemesis('phase', { name: 'heal' });
     // A service stops before those that it needs.
-    for (const { nodes } of servicesOf(plan.system).toReversed())
-      await Promise.all(this.#inService(nodes).map((node) => promised((done) => processesOf(cluster).stop(node, done))));
-    await this.#start(true, 'second');
-    await this.#sleep(plan.phases.settleMs ?? 0);
+    for (const { nodes } of servicesOf(plan.system).toReversed()) {
+      yield* all(this.#inService(nodes).map((node) => fromDone((done) => processesOf(cluster).stop(node, done))));
+    }
+    yield* this.#startNodes(true, 'second');
+    yield* this.#sleep(plan.phases.settleMs ?? 0);
     recorder.nemesis('phase', { name: 'final-reads' });
-    await this.#orWithoutIsolated(() => this.#read());
+    yield* this.#orWithoutIsolated(() => this.#read());
   }
 
   end(error?: unknown): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#scope.isCancelled) return;
+    this.#scope.cancel();
     this.#options.recorder.nemesis('phase', { name: 'stop' });
     for (const thread of this.#threads) thread.close();
     if (error !== undefined && !(error instanceof Failure))
@@ -221,18 +220,18 @@ class Recovery {
   }
 
   /** All nodes get the first try, because the fault may have had no effect yet, and the others may still need its target. */
-  async #orWithoutIsolated(step: () => Promise<void>): Promise<void> {
+  *#orWithoutIsolated(step: () => Task): Task {
     const isolated = this.#inService(this.#before.faults.isolated);
     try {
-      await step();
+      yield* step();
     } catch (error) {
       if (!(error instanceof Failure) || isolated.length === 0) throw error;
       for (const node of isolated) this.#leaveOut(node);
-      await step();
+      yield* step();
     }
   }
 
-  async #start(isBootstrapped: boolean, which: 'first' | 'second'): Promise<void> {
+  *#startNodes(isBootstrapped: boolean, which: 'first' | 'second'): Task {
     const { plan, cluster } = this.#options;
     const { nodes, args, config, variants } = plan.system;
     const repeated =
@@ -253,37 +252,39 @@ class Recovery {
       bootstrap: (node, settings, done) => (isBootstrapped ? done() : cluster.bootstrap?.(node, settings, repeated(done))),
     };
     const optionsOf = (node: NodeId) => ({ args, config, ...defined({ variant: variants[node] }) });
-    await promised((done) => startNodes(starter, plan.system, optionsOf, done)).catch((error: unknown) => {
+    try {
+      yield* startNodes(starter, plan.system, optionsOf);
+    } catch (error) {
       const failed = error instanceof FaultlineError ? error.failedNode : undefined;
       if (failed === undefined) throw error;
       const { node, what, lastLines, why, logged } = failed;
       const [rule, title] = what.startsWith('was not ready') ? [NO_SERVICE_RULE, 'hung'] : ['no-restart', 'failed'];
       throw new Failure(rule, `the ${which} start ${title}`, { type: 'crash', node, what, lastLines, ...defined({ why, logged }) });
-    });
-    await this.#orWithoutIsolated(() => this.#converge(which));
+    }
+    yield* this.#orWithoutIsolated(() => this.#converge(which));
   }
 
-  async #converge(which: 'first' | 'second'): Promise<void> {
+  *#converge(which: 'first' | 'second'): Task {
     const { plan, cluster, system } = this.#options;
-    const whenApart = this.#convergenceWrites.forCheck(() => this.#isOver);
+    const whenApart = this.#convergenceWrites.forCheck();
     const waiting = { cluster, system, asked: () => this.#inService(plan.system.nodes), bound: { ms: this.#limitMs }, whenApart };
-    const result = await new Promise<Convergence>((resolve) => awaitConvergence(waiting, resolve));
+    const result = yield* awaitConvergence(waiting);
     if (result.state === 'apart')
       throw this.#noService(`the nodes did not converge after their ${which} start`, `: ${describeStatuses(result.bodies).join('; ')}`);
   }
 
-  async #read(): Promise<void> {
+  *#read(): Task {
     const { plan, cluster, workload, recorder } = this.#options;
     const threads = this.#threads;
     const nodes = this.#inService(plan.system.nodes);
-    const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
+    const { rounds, boundMs } = this.#rules.finalRounds(plan, finalOperations(workload, recorder.keys));
     const again = threads[0]?.continuation.bind(threads[0]);
-    const patience = { bound: { ms: plan.phases.convergenceMs }, mayAgree: () => !this.#isOver };
+    const bound = { ms: plan.phases.convergenceMs };
     for (const operations of rounds.filter(({ length }) => length > 0)) {
-      const reads = { threads, nodes, operations, again, clock: cluster.clock, boundMs, mayRecover: () => !this.#isOver };
-      const { undone, answers, bypassed } = await new Promise<FinalReadsResult>((resolve) =>
-        allowsStaleReads(plan.checkers) ? readUntilEqual(reads, patience, resolve) : readEverywhere(reads, resolve),
-      );
+      const reads = { threads, nodes, operations, again, clock: cluster.clock, boundMs };
+      const { undone, answers, bypassed } = yield* allowsStaleReads(plan.checkers)
+        ? readUntilEqual(reads, { bound })
+        : readEverywhere(reads);
       const isAnswered = bypassed.length > 0 || [...answers.values()].some(({ okCount }) => okCount > 0);
       const error =
         [...answers.values()].flatMap(({ unanswered }) => unanswered).find((each) => each !== 'not-leader') ??
@@ -293,32 +294,21 @@ class Recovery {
     }
   }
 
-  async #write(): Promise<void> {
-    const nodes = this.#inService(nodesForClients(this.#options.plan.system));
-    let attempt = 0;
+  *#write(): Task {
+    const { plan, cluster } = this.#options;
+    const nodes = this.#inService(nodesForClients(plan.system));
+    const deadline = new Deadline(cluster.clock, { ms: this.#limitMs });
     let okCount = 0;
-    await this.#until('writes did not succeed', async () => {
+    for (let attempt = 0; ; attempt += 1) {
       const thread = this.#threads[attempt % this.#threads.length];
       const operation = thread?.probeWrite(attempt, undefined);
-      attempt += 1;
-      if (thread === undefined || operation === undefined) return true;
-      const error = await new Promise<string | undefined>((resolve) =>
-        thread.perform(operation, nodes[attempt % nodes.length], (completion) =>
-          resolve(completion.type === 'ok' ? undefined : completion.error),
-        ),
-      );
-      if (error === undefined) okCount += 1;
-      return okCount >= WRITE_COUNT || (error ?? 'too slow');
-    });
-  }
-
-  /** `attempt` gives true, or its error. */
-  async #until(what: string, attempt: () => Promise<true | string>): Promise<void> {
-    const { clock } = this.#options.cluster;
-    const deadline = new Deadline(clock, { ms: this.#limitMs });
-    for (let result = await attempt(); result !== true; result = await attempt()) {
-      if (deadline.isExpired()) throw this.#noService(what, ` (${result})`);
-      await this.#sleep(RETRY_MS);
+      if (thread === undefined || operation === undefined) return;
+      const completion = yield* perform(thread, operation, nodes[(attempt + 1) % nodes.length]);
+      if (completion.type === 'ok') okCount += 1;
+      if (okCount >= WRITE_COUNT) return;
+      if (deadline.isExpired())
+        throw this.#noService('writes did not succeed', ` (${completion.type === 'ok' ? 'too slow' : completion.error})`);
+      yield* this.#sleep(RETRY_MS);
     }
   }
 
@@ -326,12 +316,7 @@ class Recovery {
     return new Failure(NO_SERVICE_RULE, `${what} within ${formatDuration(this.#limitMs)}${detail}`);
   }
 
-  /** Never ends once the run is over. */
-  #sleep(ms: Ms): Promise<void> {
-    return new Promise((resolve) => new Deadline(this.#options.cluster.clock, { ms }).onExpiry(resolve));
+  #sleep(ms: Ms): Task {
+    return waitForExpiry(new Deadline(this.#options.cluster.clock, { ms }));
   }
-}
-
-function promised(act: (done: Done) => void): Promise<void> {
-  return new Promise((resolve, reject) => act((error) => (error === undefined ? resolve() : reject(error))));
 }

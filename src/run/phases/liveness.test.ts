@@ -3,10 +3,11 @@ import { raft } from '../../../nodes/raft/system.ts';
 import { GRACE_FACTOR, type Json, type Plan } from '../../core/index.ts';
 import { resolved } from '../../system/test-support/resolve.ts';
 import { raftSmokePlan } from '../test-support/plan.ts';
-import type { NodeAnswers } from './final-reads.ts';
-import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
-import type { MajorityResult } from './majority-phase.ts';
-import { timeoutFactorOf } from './majority-phase.ts';
+import type { LivenessEvidence } from './evidence.ts';
+import { livenessOf, livenessRemarks } from './liveness.ts';
+import type { MajorityResult } from './majority-check.ts';
+import { timeoutFactorOf } from './recovery/convergence.ts';
+import type { NodeAnswers } from './recovery/final-reads.ts';
 
 const plan: Plan = {
   ...raftSmokePlan,

@@ -1,11 +1,8 @@
-import type { LateStart, NodeDeath } from '../../cluster/index.ts';
 import {
   type CheckerResult,
-  type CorePlan,
   defined,
-  type FaultReport,
   type Finding,
-  faultKindOf,
+  formatSeconds,
   isJsonObject,
   type JsonObject,
   type Ms,
@@ -14,20 +11,19 @@ import {
   type Plan,
   type ResolvedSystem,
   type RuleExplanation,
-  roundMs,
-  type Span,
   type StuckEvidence,
   serviceOf,
-  stateUnder,
   whoServesWith,
   withinBound,
   worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
-import { type WithDivergence, withDivergence } from './divergence.ts';
-import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
-import { type Convergence, type MajorityResult, majorityNodes, unavailableResult } from './majority-phase.ts';
-import { type Probed, recoveryFindings } from './recovery.ts';
+import { kindOf } from '../kinds/index.ts';
+import type { Divergence, LivenessEvidence } from './evidence.ts';
+import { isFinding, type LateEvidence } from './late-starts.ts';
+import type { MajorityResult } from './majority-check.ts';
+import { FAILED_READS_MIN, type NodeAnswers } from './recovery/final-reads.ts';
+import { recoveryFindings } from './recovery/write-findings.ts';
 import {
   answersIn,
   describeException,
@@ -39,38 +35,7 @@ import {
   silentNodes,
 } from './statuses.ts';
 import { unansweredTaskFindings } from './unanswered-tasks.ts';
-
-/** What the phases after the load have shown so far. A field is absent if its phase did not begin or did not finish. */
-export interface LivenessEvidence {
-  /** A majority that served no write while a scenario kept the nodes of `core` away. */
-  failedWait?: { readonly core: CorePlan; readonly result: MajorityResult; readonly span: Span; readonly awaitedMs?: Ms | undefined };
-  majority?: WithDivergence<MajorityResult>;
-  convergence?: WithDivergence<Convergence | { readonly state: 'unavailable'; readonly why: string }>;
-  /** Results of the final reads, for nodes that are up. */
-  answers?: ReadonlyMap<NodeId, NodeAnswers>;
-  /** Those of them at which final reads were left out, in any round. */
-  unreadNodes?: Set<NodeId>;
-  /** The writes after the faults. */
-  writes?: readonly Probed[];
-  /** The nodes whose final reads a driver has sent where it liked. */
-  bypassed?: readonly NodeId[];
-  /** Whether all nodes held the same data before there was any load or fault. */
-  togetherAtStart?: boolean;
-  /** How the last statuses differ, if `converged` has accepted them without reading a field. */
-  overlooked?: string | undefined;
-  /** Whether the node has answered a client at any time. Default: true. */
-  hasAnswered?: (node: NodeId) => boolean;
-  /** The first mistake of the system's `status` during the load. */
-  statusException?: string | undefined;
-  /** Starts that took too long, and how they ended. */
-  late?: readonly LateEvidence[];
-  /** Their effects name the requests that got no answer. */
-  faults?: readonly FaultReport[];
-  /** Number of operations in the whole run that were answered `ok`. */
-  okCount?: number;
-  /** Whether an operation that changes something has succeeded. */
-  hasActed?: boolean;
-}
+import { majorityNodes, unavailableResult } from './unavailable.ts';
 
 const majorityStuck: RuleExplanation = {
   anomaly: 'liveness violated',
@@ -92,7 +57,7 @@ const noConvergence: RuleExplanation = {
  */
 export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): CheckerResult {
   const isExcused = neverAnswered(evidence, plan) || didNotComeBack(evidence.late) || evidence.hasActed === false;
-  const recovery = recoveryFindings(isExcused ? [] : (evidence.writes ?? []), plan);
+  const recovery = recoveryFindings(isExcused ? [] : (evidence.writes ?? []), plan, kindOf(plan).load.failedWrites);
   const findings = [
     ...failedWaitFindings(evidence, plan, system),
     ...recovery.findings,
@@ -175,9 +140,10 @@ function exceptionIn({ majority, convergence, late = [] }: LivenessEvidence): st
   return ofMajority ?? (convergence?.state === 'apart' ? describeException(convergence.bodies) : undefined);
 }
 
-/** A key that cannot be read may be lost, and no checker would see that. Queries have goals of their own. */
-function describeUnreadable({ answers, hasAnswered }: LivenessEvidence, { workload, phases }: Plan): string | undefined {
-  if (workload.invariants !== undefined) return undefined;
+/** A key that cannot be read may be lost, and no checker would see that. */
+function describeUnreadable({ answers, hasAnswered }: LivenessEvidence, plan: Plan): string | undefined {
+  if (!kindOf(plan).load.judgesReadsByNode) return undefined;
+  const { phases } = plan;
   for (const [node, { unreadable = [], unanswered, hasStoppedServing }] of answers ?? []) {
     // A system may demote a node on purpose, so this is no finding.
     if (hasStoppedServing === true)
@@ -293,6 +259,20 @@ function convergenceFindings(evidence: LivenessEvidence, plan: Plan, system: Res
   ];
 }
 
+/** Adds to a finding about nodes that differ what is known of the reason. */
+function withDivergence(finding: Finding, { stuck, afterWriteMs }: Divergence = {}): Finding {
+  if (stuck !== undefined) {
+    const { node, counter, value, when, ahead } = stuck;
+    const stopped = `${node} reported \`${counter}\` ${value} at ${formatSeconds(when.fromMs)} and no more until this check`;
+    const message = `${finding.message} ${stopped}, while ${ahead.node} went on to ${ahead.value}.`;
+    return { ...finding, message, when, evidence: { ...finding.evidence, stuckNode: node } };
+  }
+  if (afterWriteMs === undefined) return finding;
+  const outcome = `The nodes agreed ${formatDuration(afterWriteMs)} after one more write had succeeded.`;
+  const advice = 'If the system needs that by design, like a Raft without a no-op entry, declare `convergesAfterWrite: true`.';
+  return { ...finding, message: `${finding.message} ${outcome} ${advice}` };
+}
+
 /** If no client was ever answered, the user's description of the system may be wrong. This does not count against the system. */
 function neverAnswered({ okCount }: LivenessEvidence, { system }: Plan): boolean {
   return system.from !== undefined && okCount === 0;
@@ -339,13 +319,9 @@ function differing(convergence: LivenessEvidence['convergence']): string {
  */
 function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
   const { convergence, answers } = evidence;
-  // A query that fails is never a violation.
-  if (
-    answers === undefined ||
-    plan.workload.invariants !== undefined ||
-    (convergence?.state !== 'converged' && convergence?.state !== 'slow')
-  )
-    return [];
+  const { load, topology } = kindOf(plan);
+  const haveConverged = convergence?.state === 'converged' || convergence?.state === 'slow';
+  if (answers === undefined || !load.judgesReadsByNode || !haveConverged) return [];
   if (neverAnswered(evidence, plan) || didNotComeBack(evidence.late)) return [];
   const isServed = [...answers.values()].some(({ okCount }) => okCount > 0);
   const findings = [...answers].flatMap(([node, { okCount, errors, unanswered }]): Finding[] => {
@@ -371,8 +347,7 @@ function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
       },
     ];
   });
-  // Entries of `known` name the service of a finding's node, so only a cluster gets one finding for all.
-  const isWholeCluster = !isServed && answers.size > 1 && findings.length > 0 && plan.system.services === undefined;
+  const isWholeCluster = !isServed && answers.size > 1 && findings.length > 0 && topology.mergesFindingsOfNodes;
   return isWholeCluster ? [silentClusterFinding(answers, plan)] : findings;
 }
 
@@ -401,57 +376,9 @@ function majorityData(majority: MajorityResult | undefined): JsonObject {
   return { core: majority.state, coreAfterMs: Math.round(majority.afterMs), coreAgainMs: Math.round(majority.againMs) };
 }
 
-interface LateEvidence {
-  readonly start: LateStart;
-  /**
-   * Every fault had ended when the node was started. A node that was started earlier may have waited for something that a fault took away.
-   */
-  readonly isHealed: boolean;
-  /** No fault was active during the start, although more were to come. */
-  readonly isCalm?: boolean;
-  /** Why the node had to be started again. */
-  readonly why: string;
-}
-
 /** A message shows at most this many lines of a log; the evidence has more. */
 const LOG_LINES_MAX = 3;
 const LOG_LINE_CHARS_MAX = 200;
-
-/** The starts of one run that took too long. */
-export class LateStarts {
-  readonly all: LateEvidence[] = [];
-  #healAtMs = Number.POSITIVE_INFINITY;
-
-  /** Called when every fault has been asked to end: nothing obstructs nodes that are started from now on. */
-  heal(atMs: Ms): void {
-    this.#healAtMs = atMs;
-  }
-
-  get isHealed(): boolean {
-    return Number.isFinite(this.#healAtMs);
-  }
-
-  add(start: LateStart, faults: readonly FaultReport[], deaths: readonly NodeDeath[]): void {
-    const why = whyStarted(start, faults, new Set(deaths.map(({ node }) => node)));
-    const isCalm = faults.every(({ beganAtMs, endedAtMs = Infinity }) => beganAtMs === undefined || endedAtMs <= roundMs(start.fromMs));
-    this.all.push({ start, isHealed: start.fromMs >= this.#healAtMs, isCalm, why });
-  }
-
-  isGone(node: NodeId): boolean {
-    return this.all.some((late) => isFinding(late) && late.start.node === node);
-  }
-}
-
-/** Why a node was down: the last fault that stopped it before this start, or its own end. */
-function whyStarted({ node, fromMs }: LateStart, faults: readonly FaultReport[], died: ReadonlySet<NodeId>): string {
-  const stoppedBy = faults
-    .filter(({ kind, target, state }) => stateUnder(kind) === 'down' && state !== 'missing' && target.includes(node))
-    .filter(({ beganAtMs = Number.POSITIVE_INFINITY }) => beganAtMs <= fromMs)
-    .sort((a, b) => (a.beganAtMs ?? 0) - (b.beganAtMs ?? 0));
-  const last = stoppedBy.at(-1);
-  if (died.has(node) || last?.beganAtMs === undefined) return died.has(node) ? 'had ended by itself' : 'had ended';
-  return `${faultKindOf(last.kind)?.befell?.one ?? 'was stopped'} at ${formatDuration(last.beganAtMs)} (fault ${last.id})`;
-}
 
 const notReadyAgain: RuleExplanation = {
   title: 'a node did not come back',
@@ -493,10 +420,6 @@ function lateRemarks(late: readonly LateEvidence[] = []): string[] {
 
 function didNotComeBack(late: readonly LateEvidence[] = []): boolean {
   return late.some(isFinding);
-}
-
-function isFinding({ start, isHealed }: LateEvidence): boolean {
-  return isHealed && !start.isReady;
 }
 
 /** Maximum length of a message. A longer one ends with the number of nodes that it leaves out; the evidence has them all. */

@@ -3,7 +3,7 @@ import type { FaultStep, Operation, Plan, System } from '../../core/index.ts';
 import { flat, resolved } from '../../system/test-support/resolve.ts';
 import { builtInSystems } from '../plan/systems.ts';
 import { clientEventsIn, phasesOf, runPlan, simulatedPlan } from '../test-support/simulated.ts';
-import { holdMs } from './majority-phase.ts';
+import { holdMs } from './majority-check.ts';
 
 const withMajorityPhase = (stops: NonNullable<Plan['core']>['stops'], more: Partial<Plan> = {}): Plan => ({
   ...simulatedPlan,

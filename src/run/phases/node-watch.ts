@@ -1,6 +1,7 @@
 import type { Cluster, ClusterObserver, NodeDeath } from '../../cluster/index.ts';
 import { disksOf } from '../../cluster/index.ts';
 import {
+  all,
   brief,
   CONDITION_POLL_MS,
   Deadline,
@@ -10,8 +11,8 @@ import {
   errorIn,
   explainLog,
   FaultlineError,
-  forAll,
   formatDuration,
+  fromCallback,
   leadingService,
   type Ms,
   type NodeId,
@@ -24,6 +25,9 @@ import {
   serviceOf,
   servicePlanOf,
   servicesOf,
+  type Task,
+  type TaskScope,
+  waitMs,
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import type { Nemesis } from '../../nemesis/index.ts';
@@ -33,10 +37,10 @@ import { type Activity, seesLinks } from '../goals/activity.ts';
 import { checkersWithoutBoots } from '../planned-restarts.ts';
 import type { KnownFailure } from '../record/unable-to-serve.ts';
 import { FatalCrashes } from './fatal-crashes.ts';
-import { LateStarts, type LivenessEvidence } from './liveness.ts';
+import { LateStarts } from './late-starts.ts';
 import type { Outage, Outages } from './outages.ts';
+import { StuckNodes } from './recovery/stuck-nodes.ts';
 import { answersIn, askNodes, describeException, type StatusResponses } from './statuses.ts';
-import { StuckNodes } from './stuck-nodes.ts';
 
 /** Time between two status requests. */
 const STATUS_INTERVAL_MS = 200;
@@ -65,13 +69,15 @@ export class NodeWatch {
   readonly knownCrashSpans: KnownFailure[] = [];
   /** A sentence about the first exit in an outage that may have been deliberate, or a crash. */
   unclearExit: string | undefined;
+  /** The first mistake of the system's `status` during the load. */
+  statusException: string | undefined;
   readonly late: LateStarts = new LateStarts();
   /** The number of leaders that were elected so far, and when the last one was seen. */
   elections: { readonly count: number; readonly lastAtMs: Ms } = { count: 0, lastAtMs: 0 };
   readonly #options: NodeWatchOptions;
   readonly #nemesis: Nemesis;
   readonly #activity: Activity;
-  readonly #evidence: LivenessEvidence;
+  readonly #scope: TaskScope;
   readonly #excused: NodeId[] = [];
   readonly #outages: Outages;
   /** For each node that an outage has made exit: a sentence about the first time. */
@@ -86,9 +92,8 @@ export class NodeWatch {
   readonly #elections = new Elections();
   readonly #knowsBoots: boolean;
   #isJudging = true;
-  #isOver = false;
 
-  constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity, outages: Outages) {
+  constructor(options: NodeWatchOptions, nemesis: Nemesis, scope: TaskScope, activity: Activity, outages: Outages) {
     this.fatalCrashes = new FatalCrashes(options.plan, options.cluster);
     this.stuckNodes = new StuckNodes(options.plan.system);
     this.#knowsBoots = checkersWithoutBoots(options.plan, options.system).length === 0;
@@ -96,7 +101,7 @@ export class NodeWatch {
     this.#activity = activity;
     this.#options = options;
     this.#nemesis = nemesis;
-    this.#evidence = evidence;
+    this.#scope = scope;
   }
 
   /** The nodes that are expected to serve once every fault has ended. */
@@ -137,10 +142,10 @@ export class NodeWatch {
         else if (crash !== undefined && !this.#isKnownCrash(crash)) this.fatalCrashes.add(crash);
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.#nemesis.died(death.node, death.diskFailed);
-        if (excuse !== undefined || lackedNeed) this.#reviveAfterOutage(death.node);
+        if (excuse !== undefined || lackedNeed) this.#scope.run(this.#reviveAfterOutage(death.node));
         else if (crash !== undefined && !isStarting && this.#isKnownCrash(crash)) {
-          this.#timeKnownCrash(death.node);
-          this.#reviveAfterCrash(death.node);
+          this.#scope.run(this.#timeKnownCrash(death.node));
+          this.#scope.run(this.#reviveAfterCrash(death.node));
         }
       },
       late: (start) => {
@@ -172,26 +177,28 @@ export class NodeWatch {
     return checkCrashes([death], [], []).findings.every((finding) => knownReasonOf({ checker: 'crashes', finding }, plan) !== undefined);
   }
 
-  #timeKnownCrash(node: NodeId): void {
+  *#timeKnownCrash(node: NodeId): Task {
     const { cluster } = this.#options;
     const span = { nodes: [node], fromMs: cluster.clock.now(), toMs: Number.POSITIVE_INFINITY };
     this.knownCrashSpans.push(span);
-    const poll = (): void => {
-      if (cluster.state(node) === 'up') span.toMs = cluster.clock.now();
-      else if (!this.#isOver) cluster.clock.timer(CONDITION_POLL_MS, poll);
-    };
-    cluster.clock.timer(CONDITION_POLL_MS, poll);
+    do yield* waitMs(cluster.clock, CONDITION_POLL_MS);
+    while (cluster.state(node) !== 'up');
+    span.toMs = cluster.clock.now();
   }
 
-  /** After a known crash the faults go on, and they need the node. */
-  #reviveAfterCrash(node: NodeId): void {
+  /** After a known crash the faults go on, and they need the node. It is started again once its dependencies are back. */
+  *#reviveAfterCrash(node: NodeId): Task {
     const { cluster } = this.#options;
-    cluster.clock.timer(STATUS_INTERVAL_MS, () => {
-      if (this.#isOver || cluster.state(node) !== 'down') return;
-      if (!Number.isFinite(this.#outages.lastAwayMs(node))) return this.#reviveAfterCrash(node);
-      this.#activity.revived(node);
-      this.#nemesis.revive(node);
-    });
+    do {
+      yield* waitMs(cluster.clock, STATUS_INTERVAL_MS);
+      if (cluster.state(node) !== 'down') return;
+    } while (!Number.isFinite(this.#outages.lastAwayMs(node)));
+    this.#revive(node);
+  }
+
+  #revive(node: NodeId): void {
+    this.#activity.revived(node);
+    this.#nemesis.revive(node);
   }
 
   #noteGivingUp({ node, how, lastLines }: NodeDeath, outage: Outage, mayHaveCrashed: boolean): void {
@@ -212,40 +219,33 @@ export class NodeWatch {
     return this.#outages.lastAwayMs(node) > (this.#revivedAtMs.get(node) ?? 0);
   }
 
-  #reviveAfterOutage(node: NodeId): void {
+  *#reviveAfterOutage(node: NodeId): Task {
     const { cluster } = this.#options;
-    const { clock } = cluster;
-    if (this.#isOver || !this.#hasNewOutage(node) || cluster.state(node) !== 'down') return;
-    if (!Number.isFinite(this.#outages.lastAwayMs(node))) return void clock.timer(CONDITION_POLL_MS, () => this.#reviveAfterOutage(node));
-    this.#revivedAtMs.set(node, clock.now());
-    this.#activity.revived(node);
-    this.#nemesis.revive(node);
+    while (this.#hasNewOutage(node) && cluster.state(node) === 'down') {
+      if (Number.isFinite(this.#outages.lastAwayMs(node))) {
+        this.#revivedAtMs.set(node, cluster.clock.now());
+        return this.#revive(node);
+      }
+      yield* waitMs(cluster.clock, CONDITION_POLL_MS);
+    }
   }
 
-  /** Calls `done` when no death is still on its way. */
-  awaitExits(done: () => void): void {
+  /** Waits until it is known of each node that has ended whether it has crashed. */
+  *awaitExits(): Task {
     const { cluster } = this.#options;
-    if (cluster.awaitExits === undefined) done();
-    else cluster.awaitExits(done);
+    if (cluster.awaitExits !== undefined) yield* fromCallback((done) => cluster.awaitExits?.(done));
+    yield* all([...this.#ofPossibleJobs].map(({ node }) => this.#awaitPossibleJob(node)));
   }
 
   /**
    * A script that runs once need not survive faults, but a worker must. So a program that may be either, and has failed, gets the time of a
    * job to finish after its restart.
    */
-  awaitPossibleJobs(done: () => void): void {
+  *#awaitPossibleJob(node: NodeId): Task {
     const { plan, cluster, system } = this.#options;
-    const awaitOne = ({ node }: NodeDeath, decided: () => void): void => {
-      const ms = plan.phases.readyTimeoutMsOf?.[serviceOf(system, node).name] ?? plan.phases.readyTimeoutMs;
-      const deadline = new Deadline(cluster.clock, { setting: 'readyTimeout', ms });
-      const poll = (): void => {
-        if (this.#isOver) return;
-        if (cluster.state(node) === 'down' || deadline.isExpired()) decided();
-        else cluster.clock.timer(STATUS_INTERVAL_MS, poll);
-      };
-      poll();
-    };
-    forAll([...this.#ofPossibleJobs], awaitOne, done);
+    const ms = plan.phases.readyTimeoutMsOf?.[serviceOf(system, node).name] ?? plan.phases.readyTimeoutMs;
+    const deadline = new Deadline(cluster.clock, { setting: 'readyTimeout', ms });
+    while (cluster.state(node) !== 'down' && !deadline.isExpired()) yield* waitMs(cluster.clock, STATUS_INTERVAL_MS);
   }
 
   /** The node has ended with exit code 0, so its failures after faults are no proven crashes. */
@@ -262,45 +262,48 @@ export class NodeWatch {
     return hasFaultBegun && serviceOf(this.#options.system, node).layout.life?.mayFinish === true;
   }
 
-  /** Reads the status of nodes until `stopPolling`, for a system without a trace. */
+  /** Reads the status of nodes until the run ends, for a system without a trace. */
   pollStatuses(): void {
     const { plan, cluster, system } = this.#options;
     watchSnapshotLines(cluster, system, () => this.#nemesis.replicas.loggedSnapshot());
     if (!readsStatus(system)) return;
     const { nodes } = plan.system;
     const { statusIntervalMs } = plan.phases;
-    if (statusIntervalMs === undefined) return this.#poll(nodes, STATUS_INTERVAL_MS);
+    if (statusIntervalMs === undefined) return this.#scope.run(this.#poll(nodes, STATUS_INTERVAL_MS));
     // Scenarios react to a new leader at once, so a paused node must not hold up the answers of the others.
-    for (const node of nodes) this.#poll([node], statusIntervalMs);
+    for (const node of nodes) this.#scope.run(this.#poll([node], statusIntervalMs));
   }
 
-  #poll(nodes: readonly NodeId[], intervalMs: Ms): void {
+  *#poll(nodes: readonly NodeId[], intervalMs: Ms): Task {
+    for (;;) {
+      yield* this.#readStatuses(nodes);
+      yield* waitMs(this.#options.cluster.clock, intervalMs);
+    }
+  }
+
+  *#readStatuses(nodes: readonly NodeId[]): Task {
     const { cluster, system } = this.#options;
     const { clock } = cluster;
-    if (this.#isOver) return;
     const askedAtMs = roundMs(clock.now());
     const boots = new Map(
       this.fitNodes()
         .filter((node) => nodes.includes(node) && serviceOf(system, node).observation.readStatus !== undefined)
         .map((node) => [node, cluster.boot(node)]),
     );
-    askNodes(cluster, system, [...boots.keys()], (bodies) => {
-      if (this.#isOver) return;
-      // A driver has its own errors for a node that a fault has affected. These classes are those of mistakes in code.
-      const exception = describeException(bodies);
-      if (/ threw (?:Type|Reference|Range)Error/.test(exception ?? '')) this.#evidence.statusException ??= exception;
-      for (const [node, body] of bodies) {
-        const boot = cluster.boot(node);
-        const polled = this.#knowsBoots && boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
-        const observation = body === undefined ? undefined : serviceOf(system, node).observation.readStatus?.(body);
-        if (observation !== undefined) this.#observed({ node, atMs: roundMs(clock.now()), ...observation, polled });
-        if (observation?.halted === true && 'boot' in polled && disksOf(cluster).hasFailed?.(node) === true) {
-          this.#halted.add(node);
-          this.#nemesis.halted(node);
-        }
+    const bodies = yield* askNodes(cluster, system, [...boots.keys()]);
+    // A driver has its own errors for a node that a fault has affected. These classes are those of mistakes in code.
+    const exception = describeException(bodies);
+    if (/ threw (?:Type|Reference|Range)Error/.test(exception ?? '')) this.statusException ??= exception;
+    for (const [node, body] of bodies) {
+      const boot = cluster.boot(node);
+      const polled = this.#knowsBoots && boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
+      const observation = body === undefined ? undefined : serviceOf(system, node).observation.readStatus?.(body);
+      if (observation !== undefined) this.#observed({ node, atMs: roundMs(clock.now()), ...observation, polled });
+      if (observation?.halted === true && 'boot' in polled && disksOf(cluster).hasFailed?.(node) === true) {
+        this.#halted.add(node);
+        this.#nemesis.halted(node);
       }
-      clock.timer(intervalMs, () => this.#poll(nodes, intervalMs));
-    });
+    }
   }
 
   /** Takes the progress from the statuses of a final check, since the run may end before the next poll. */
@@ -315,10 +318,6 @@ export class NodeWatch {
   /** Later deaths and late starts follow from a control, and do not count. */
   stopJudging(): void {
     this.#isJudging = false;
-  }
-
-  stopPolling(): void {
-    this.#isOver = true;
   }
 
   remarks(): string[] {

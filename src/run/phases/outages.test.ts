@@ -14,7 +14,12 @@ function outagesAt(nowMs: number, faults: Fault[]) {
     ([kind, target], index) => ({ id: `f${index}`, kind, shape: 'isolate', ...(parseLink(target) ?? { target }) }) as FaultStep,
   );
   const links = () => [{ from: 'web-1', to: 'api-1' }];
-  const outages = new Outages({ clock: { now: () => nowMs }, plan: () => ({ system, faults: steps }), links });
+  const outages = new Outages({
+    clock: { now: () => nowMs },
+    plan: () => ({ system, faults: steps }),
+    rules: { hasDependencies: true },
+    links,
+  });
   for (const [index, [, node, fromMs, toMs]] of faults.entries()) {
     const event = { index, process: 'nemesis', type: 'info', value: { id: `f${index}`, target: [node] } } as const;
     outages.event({ ...event, f: 'fault-begin', time: fromMs * 1e6 });

@@ -19,7 +19,7 @@ import {
   servicePlanOf,
   stateUnder,
 } from '../../core/index.ts';
-import { HANG_ID_PREFIX } from './known-hangs.ts';
+import { HANG_ID_PREFIX } from './recovery/known-hangs.ts';
 
 /** An earlier exit is a reaction to the broken connection, which any restart of the dependency would cause. */
 const STAYS_AWAY_MS: Ms = 1000;
@@ -48,6 +48,7 @@ interface OutagesOptions {
   readonly clock: Pick<Clock, 'now'>;
   /** The plan with the faults that the run has added so far. */
   plan(): Pick<Plan, 'faults' | 'system'>;
+  readonly rules: { readonly hasDependencies: boolean };
   /** Who was seen to dial whom. */
   links(): readonly Link[];
 }
@@ -75,7 +76,7 @@ export class Outages {
     // The restart after a known hang is no step of the plan.
     if (step === undefined && !id.startsWith(HANG_ID_PREFIX)) return;
     if (step !== undefined && builtInKindOf(step)?.silencesConnections === true) this.#silenceEndMs = atMs + SILENCE_MS;
-    if (system.services === undefined) return;
+    if (!this.#options.rules.hasDependencies) return;
     const target = [value['target'] ?? []].flat().map(String);
     const nodes = stateUnder(kind) !== undefined || restartsNodes(kind) ? target : [];
     const mayStall = faultKindOf(kind)?.stallsConnections === true;

@@ -2,14 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { createSimulatedCluster } from '../../cluster/simulated/index.ts';
 import { type HistoryEvent, isClientEvent, type Plan, type System } from '../../core/index.ts';
 import { DecisionLog } from '../../nemesis/index.ts';
-import { flat, resolved } from '../../system/test-resolve.ts';
+import { flat, resolved } from '../../system/test-support/resolve.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { resolvePlan } from '../plan/expand.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
-import { phasesOf, simulatedPlan } from '../test-simulated.ts';
+import { phasesOf, simulatedPlan } from '../test-support/simulated.ts';
+import type { RunPhases } from './drive.ts';
 import type { RunPhasesResult } from './phases-result.ts';
-import { drivePhases, type RunPhases } from './run-phases.ts';
+import { drivePhases } from './run-phases.ts';
 
 const plan: Plan = {
   ...simulatedPlan,

@@ -3,9 +3,9 @@ import type { CheckerResult, FaultlineError, Finding, Plan, ResolvedSystem, Work
 import { guardWorkload } from '../../system/index.ts';
 import { guardResolved, type Reading, type RunMoment, TypeErrors } from '../../system/resolve.ts';
 import { catchingUncaught } from '../uncaught.ts';
+import type { RunPhases } from './drive.ts';
 import { leaveUndecided } from './liveness.ts';
 import type { RunPhasesResult } from './phases-result.ts';
-import type { RunPhases } from './run-phases.ts';
 
 /** The system and the workload of one run. Those of a user's module are guarded: their errors end the run as a failure of the harness. */
 export class RunSystem {

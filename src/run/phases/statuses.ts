@@ -1,8 +1,10 @@
 /** Asks nodes for their status, and says in words why some gave none or how the others differ. */
 import type { Cluster, ProbeFailure } from '../../cluster/index.ts';
 import {
+  all,
   brief,
   forAll,
+  fromCallback,
   getOrInsert,
   isJsonObject,
   type Json,
@@ -11,6 +13,8 @@ import {
   type ResolvedService,
   type ResolvedSystem,
   serviceOf,
+  type Task,
+  waitMs,
 } from '../../core/index.ts';
 
 const HEALTH_POLL_MS = 100;
@@ -24,47 +28,37 @@ const RANK_IF_ONLY_ABSENT = 2.5;
 export type StatusResponses = ReadonlyMap<NodeId, Json | undefined> & { readonly failures?: ReadonlyMap<NodeId, ProbeFailure> };
 
 /** Asks these nodes for their status. The requests bypass all links. */
-export function askNodes(
-  cluster: Cluster,
-  system: ResolvedSystem,
-  nodes: readonly NodeId[],
-  done: (bodies: StatusResponses) => void,
-): void {
+export function* askNodes(cluster: Cluster, system: ResolvedSystem, nodes: readonly NodeId[]): Task<StatusResponses> {
   const failures = new Map<NodeId, ProbeFailure>();
-  const bodies = Object.assign(new Map<NodeId, Json | undefined>(nodes.map((node) => [node, undefined])), { failures });
-  let left = nodes.length;
-  if (left === 0) done(bodies);
-  for (const node of nodes) {
+  const bodies = new Map<NodeId, Json | undefined>(nodes.map((node) => [node, undefined]));
+  const ask = (node: NodeId, answered: () => void): void =>
     cluster.ask(node, serviceOf(system, node).probes.status, (error, answer) => {
       bodies.set(node, answer);
       if (error !== undefined) {
         const reason = typeof error.cause === 'string' ? error.cause : error.message;
         failures.set(node, { reason, isException: Object(error).code === probeThrew });
       }
-      left -= 1;
-      if (left === 0) done(bodies);
+      answered();
     });
-  }
+  yield* fromCallback((done) => forAll(nodes, ask, done));
+  return Object.assign(bodies, { failures });
 }
 
 /**
  * Waits until these nodes have passed their health checks, or their start periods are over. A node can be up before that: if others wait
  * only for its port, or if `restart` has started its program.
  */
-export function awaitHealth(cluster: Cluster, system: ResolvedSystem, nodes: readonly NodeId[], done: () => void): void {
-  const awaitOne = (node: NodeId, healthy: () => void): void => {
+export function* awaitHealth(cluster: Cluster, system: ResolvedSystem, nodes: readonly NodeId[]): Task {
+  function* awaitOne(node: NodeId): Task {
     // A program that keeps restarting gets no further periods.
     const period = cluster.startPeriodOf?.(node);
-    const poll = (): void => {
-      if (period === undefined || period.isExpired() || cluster.state(node) !== 'up') return healthy();
-      askNodes(cluster, system, [node], (bodies) => {
-        if (bodies.get(node) === undefined) cluster.clock.timer(HEALTH_POLL_MS, poll);
-        else healthy();
-      });
-    };
-    poll();
-  };
-  forAll(nodes, awaitOne, done);
+    while (period !== undefined && !period.isExpired() && cluster.state(node) === 'up') {
+      const bodies = yield* askNodes(cluster, system, [node]);
+      if (bodies.get(node) !== undefined) return;
+      yield* waitMs(cluster.clock, HEALTH_POLL_MS);
+    }
+  }
+  yield* all(nodes.map(awaitOne));
 }
 
 type Statuses = ReadonlyMap<NodeId, Json>;

@@ -9,6 +9,7 @@ import {
   type Goal,
   type GrowingSequence,
   type HistoryEvent,
+  isQuery,
   type Ms,
   type NodeId,
   type NodeObservation,
@@ -40,12 +41,12 @@ import { LogCheck } from '../checks/log-check.ts';
 import { openCheckers, type RunCheckers } from '../checks/open-checkers.ts';
 import { withSilentNodes } from '../checks/silent-nodes.ts';
 import { TraceCheck } from '../checks/trace-check.ts';
-import { isQuery } from '../goals/application-goals.ts';
 import { judgeGoals } from '../goals/goal.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { runGoals } from '../goals/run-goals.ts';
-import { isUnavailable } from '../phases/majority-phase.ts';
+import { kindOf } from '../kinds/index.ts';
 import type { RunPhasesResult } from '../phases/phases-result.ts';
+import { isUnavailable } from '../phases/unavailable.ts';
 import { isDurabilityAssumed } from '../plan/scenarios.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { LoadWatch, type LoadWatchOptions } from './load-watch.ts';
@@ -172,10 +173,10 @@ export class RunRecord {
     };
   }
 
-  /** Begins to record the traffic, if the run is of an application and is stored. */
+  /** Begins to record the traffic, if the run is stored and its findings cite calls. */
   recordCalls({ clock, links }: Pick<Cluster, 'clock' | 'links'>): CallRecorder | undefined {
     const { plan, writer } = this.#options;
-    if (writer === undefined || plan.workload.invariants === undefined) return undefined;
+    if (writer === undefined || !kindOf(plan).load.recordsTraffic) return undefined;
     this.#calls = new CallRecorder(new Capture(writer.dir, () => clock.now()), links);
     return this.#calls;
   }
