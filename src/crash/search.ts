@@ -371,11 +371,11 @@ function orderTasks(record: CrashRecord, points: readonly number[], kinds: reado
     const pace = kind === 'kill' ? 1 : KILLS_AHEAD;
     return ranked
       .sort((a, b) => a.rank - b.rank)
-      .map((task, i) => ({ ...task, turn: task.rank < 0 ? task.rank + task.point / (record.end + 1) : pace * (i - goalCount) }));
+      .map((task, i) => ({ ...task, position: task.rank < 0 ? task.rank + task.point / (record.end + 1) : pace * (i - goalCount) }));
   });
   const realKills = Array.from({ length: realKillCount }, (_, rank) => ({ point: 0, kind: 'real-kill', rank }) as const);
-  return [...tasks, ...realKills.map((task) => ({ ...task, turn: task.rank < REAL_KILLS_MIN ? -Number.EPSILON : task.rank }))].sort(
-    (a, b) => a.turn - b.turn,
+  return [...tasks, ...realKills.map((task) => ({ ...task, position: task.rank < REAL_KILLS_MIN ? -Number.EPSILON : task.rank }))].sort(
+    (a, b) => a.position - b.position,
   );
 }
 

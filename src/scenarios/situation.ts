@@ -1,6 +1,7 @@
 /**
- * Follows whether the situation of a scenario arises. From edition 2 on, a step ends at its evidence. In edition 1, and for a service of an
- * application, it ends after a share of the failover time, and nothing is looked for.
+ * Follows whether the situation of a scenario arises. The evidence is what every system shows: answers to clients, statuses, messages on
+ * links, and delayed syncs. From edition 2 on, a step ends at its evidence. In edition 1, and for a service of an application, it ends
+ * after a share of the failover time, and nothing is looked for.
  */
 import type {
   FullScenarioContext,

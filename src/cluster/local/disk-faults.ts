@@ -27,8 +27,8 @@ export interface DiskCalls {
 interface TracedNode {
   readonly rules: Map<string, LastingDiskRule>;
   tracer: ChildProcess | undefined;
-  /** What waits for its turn, because a process can have only one tracer. The first one has its turn. */
-  readonly turns: (() => void)[];
+  /** The changes of the tracer, of which the first one runs. They wait for each other, because a process can have only one tracer. */
+  readonly queue: (() => void)[];
 }
 
 const SYNCS = 'fsync,fdatasync,sync_file_range,msync';
@@ -65,7 +65,7 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
 
   return {
     set(node, fault, rule, done) {
-      const own = getOrInsert(nodes, node, () => ({ rules: new Map(), tracer: undefined, turns: [] }));
+      const own = getOrInsert(nodes, node, () => ({ rules: new Map(), tracer: undefined, queue: [] }));
       if (rule === undefined) own.rules.delete(fault);
       else own.rules.set(fault, rule);
       attach(node, done);
@@ -88,15 +88,15 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
   function inTurn(node: NodeId, done: Done, act: (own: TracedNode, answer: Done) => void): void {
     const own = nodes.get(node);
     if (own === undefined) return void setImmediate(done);
-    own.turns.push(() =>
+    own.queue.push(() =>
       act(own, (error) => {
-        own.turns.shift();
+        own.queue.shift();
         // The next one begins first, because `done` may add another.
-        own.turns[0]?.();
+        own.queue[0]?.();
         done(error);
       }),
     );
-    if (own.turns.length === 1) own.turns[0]?.();
+    if (own.queue.length === 1) own.queue[0]?.();
   }
 
   function trace(node: NodeId, own: TracedNode, done: Done, tries = 1): void {

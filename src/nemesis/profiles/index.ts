@@ -23,13 +23,13 @@ export function* chooseFaults(runner: ScenarioRunner, stored: readonly FaultStep
   const extension = new LoadExtension(runner);
   // Real nodes elect other leaders each time, so the stored targets would miss them.
   const isChosenAnew = view.hasFailovers && !worldNamed(world).deterministic;
-  const left = yield* whileAgreeing(isChosenAnew ? [] : stored, wholeRun(runner, extension));
+  const left = yield* whileAgreeing(isChosenAnew ? [] : stored, allScenarios(runner, extension));
   if (left.length === 0) return;
   yield* extension.postponedBy(withSchedule(storedFaults, { steps: left, view: run }));
   yield* extension.run();
 }
 
-function* wholeRun(runner: ScenarioRunner, extension: LoadExtension): Script {
+function* allScenarios(runner: ScenarioRunner, extension: LoadExtension): Script {
   const profile = profileOf(runner);
   if (profile !== undefined) {
     yield* onlyWhile(() => runner.hasRoom(), profile);
