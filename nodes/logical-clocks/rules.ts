@@ -33,7 +33,7 @@ export const plantedBugs: readonly PlantedBug<ClockRules>[] = [
   },
   {
     name: 'send-not-counted',
-    description: 'Sending is no event of its own, so that a message has the times of whatever came before it.',
+    description: 'A node does not advance its clocks when it sends, so a message carries the times of the event before it.',
     breaks: lamport,
     needs: 'Nothing: two messages are enough',
     source: 'teaching code whose messages carry the time of the last local event',

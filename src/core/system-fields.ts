@@ -317,7 +317,7 @@ export interface SystemCatalog {
   /**
    * Whether acknowledged writes survive if all nodes of a cluster stop at once. A default run may then kill them all, and cut their
    * power. Default: true if one of its checkers implies that, and otherwise false.
-   * With `services`, it applies only if one has failovers.
+   * With `services`, a default run only kills them, and only if a service has failovers.
    */
   readonly durable?: boolean;
   /** Instead of `durable`, if that depends on the settings, the number of nodes or the `args` of the run. */
