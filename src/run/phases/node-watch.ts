@@ -59,7 +59,7 @@ export interface NodeWatchOptions {
   readonly observed: (observation: NodeObservation) => void;
 }
 
-/** Follows the nodes through a run: their roles, from traces or statuses, their deaths and their late starts. It tells the nemesis of each. */
+/** Follows the roles, deaths and late starts of the nodes, and tells the nemesis of each. Roles come from traces or statuses. */
 export class NodeWatch {
   /** Without the deaths that a disk fault excuses. */
   readonly deaths: Crash[] = [];

@@ -3,7 +3,10 @@ import { kindOf } from '../kinds/index.ts';
 import type { LoadSteps, RunKind, TopologySteps } from '../kinds/run-kind.ts';
 import { RunParts, type RunPhasesOptions } from './run-parts.ts';
 
-/** One run as its phases see it: its parts, the steps of its kind, and what one phase leaves for a later one. */
+/**
+ * One run as its phases see it: its parts, the steps of its kind, and what one phase leaves for a later one. The steps of a kind get only
+ * the parts.
+ */
 export class Run extends RunParts {
   readonly kind: RunKind;
   readonly steps: { readonly load: LoadSteps; readonly topology: TopologySteps };

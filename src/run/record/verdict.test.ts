@@ -1,5 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import type { CheckerResult, ClientEvent, FaultReport, HistoryEvent, Json, NemesisEvent } from '../../core/index.ts';
+import {
+  type CheckerResult,
+  type ClientEvent,
+  type FaultReport,
+  type HistoryEvent,
+  type Json,
+  type NemesisEvent,
+  openGoals,
+} from '../../core/index.ts';
 import { checkCrashes } from '../checks/crash-check.ts';
 import { judgeGoals } from '../goals/goal.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
@@ -22,6 +30,15 @@ function outcome(results: Record<string, CheckerResult>, more: { broken?: Error;
   const base = { plan, dir: 'd', startedAt: new Date(0), durationMs: 1, history: [], faults: [], reproduce: 'again', remarks: [] };
   return buildVerdict({ ...base, results, ...more }).outcome;
 }
+
+it('advises an interrupted run to finish, and not to remove the faults that it did not reach', () => {
+  const faults = [fault('missing')];
+  const goals = runGoals(plan, faults, covered(0, 0));
+  const base = { plan, startedAt: new Date(0), durationMs: 1, history: [], faults, goals, reproduce: 'again', remarks: [], results: {} };
+  const adviceOf = (ending: object) => new Set(openGoals(buildVerdict({ ...base, ...ending }).goals ?? []).map(({ advice }) => advice));
+  expect(adviceOf({})).toContain('Remove the cause, or the fault');
+  expect(adviceOf({ interrupted: 'interrupted by SIGINT' })).toEqual(new Set(['Let the run finish']));
+});
 
 describe('the note of a run', () => {
   const base = { plan, startedAt: new Date(0), durationMs: 1, history: [], faults: [], reproduce: 'again', remarks: [] };

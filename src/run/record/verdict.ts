@@ -112,7 +112,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const first = leadingFinding(results)?.finding;
   const { dir, scenarioBase } = input;
   const nextSteps = outcome === 'violation' ? nextStepsOf({ plan, first, dir, scenarioBase }) : undefined;
-  const goals = input.goals && withSilentCommand(withAdviceOnLoadEnd(input.goals, loadEnd), plan, scenarioBase);
+  const goals = input.goals && withSilentCommand(withAdviceOnEarlyEnd(input.goals, input), plan, scenarioBase);
   const added = [...unseenSyncRemarks(first, input.faults, plan), ...durabilityRemarks(first, input)];
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
@@ -155,10 +155,12 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   };
 }
 
-/** A goal that a whole load might have met needs no other advice. */
-function withAdviceOnLoadEnd(goals: readonly Goal[], loadEnd: RunVerdict['loadEnd']): readonly Goal[] {
-  const cutShort = loadEnd === undefined ? [] : openGoals(goals);
-  const advice = 'Let the load run to its end: raise the limit that ended it, or shorten the time limit';
+/** A goal that a whole run might have met needs no other advice. */
+function withAdviceOnEarlyEnd(goals: readonly Goal[], { interrupted, loadEnd }: VerdictInput): readonly Goal[] {
+  if (interrupted === undefined && loadEnd === undefined) return goals;
+  const cutShort = openGoals(goals);
+  const advice =
+    loadEnd === undefined ? 'Let the run finish' : 'Let the load run to its end: raise the limit that ended it, or shorten the time limit';
   return goals.map((goal) => (cutShort.includes(goal) ? { ...goal, advice } : goal));
 }
 

@@ -1,6 +1,6 @@
 /**
- * Finds out more about nodes that have not agreed in time: whether one is stuck, and whether a write ends the difference. No verdict depends
- * on this. All clients must be idle.
+ * Finds out more about nodes that have not agreed in time: whether one is stuck, and whether a write ends the difference. No verdict
+ * depends on this. All clients must be idle.
  */
 import {
   type CorePlan,
