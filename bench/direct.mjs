@@ -8,6 +8,7 @@ import { createLocalClock } from '../dist/src/cluster/local/clock.js';
 import { createClientConnection } from '../dist/src/network/index.js';
 import { openThreads } from '../dist/src/run/clients/client-thread.js';
 import { Recorder } from '../dist/src/run/clients/recorder.js';
+import { kindOf } from '../dist/src/run/kinds/index.js';
 import { expandEntry } from '../dist/src/run/index.js';
 import { interrupted, killAtExit, onInterrupt, removeAtExit, removeFolder } from './interrupts.mjs';
 import { benchEntry, openWindow, WARM_UP_SECONDS } from './load.mjs';
@@ -97,7 +98,8 @@ async function load({ plan, system, workload, addresses, seconds }) {
   const window = openWindow(seconds);
   const recorder = new Recorder(clock, [(event) => window.add(event)]);
   const connect = (_client, node) => createClientConnection({ address: addresses.get(node), refused: () => false });
-  const threads = openThreads({ plan, cluster: { clock, connect, observe: () => {} }, system, workload, recorder, note: () => {} });
+  const cluster = { clock, connect, observe: () => {} };
+  const threads = openThreads({ plan, cluster, system, workload, recorder, rules: kindOf(plan).load, note: () => {} });
   window.begin(clock.now() * 1e6);
   for (const thread of threads) thread.start();
   let removeListener = () => {};
