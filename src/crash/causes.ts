@@ -187,6 +187,7 @@ export class Causes {
     const [leading = { index: 0 }] = losses;
     const steps = losses.map((loss) => ({ index: loss.index, inode: unsynced.inodeOf(loss) }));
     const partial = this.#partialWriteOf(leading.index);
+    if (isPartial(leading) && !this.#known.has(partial)) await this.#explainCrashesAround(leading.index);
     if (steps.some((step) => this.isKnown(step)) || (isPartial(leading) && this.#known.has(partial))) return true;
     const first = await checker.check(crash, state);
     const symptom = this.#symptomOf('loss', leading.index, first);
@@ -206,13 +207,29 @@ export class Causes {
     return true;
   }
 
+  /**
+   * A file that fails without a loss, just before or after this operation, also fails if the operation is kept in part. That is one cause,
+   * and the simpler crash explains it, whichever of the two has been tried first.
+   */
+  async #explainCrashesAround(index: number): Promise<void> {
+    for (const point of [index, index + 1]) {
+      const crash = this.#withoutLoss(point);
+      if (this.#checker.record.isCrashPoint(point) && (await this.#checker.fails(crash))) await this.#explainRange(crash);
+    }
+  }
+
+  #withoutLoss(point: number): Crash {
+    return this.#options.kinds.includes('kill') ? { point } : { point, losses: [] };
+  }
+
   /** A failing crash at this point or shortly before, which loses nothing and leaves the same state. The loss is then not the cause. */
   async #equalCrashWithoutLoss(lastPoint: number, state: State): Promise<Crash | undefined> {
     const { record } = this.#checker;
-    const losses = this.#options.kinds.includes('kill') ? undefined : [];
     const firstPoint = Math.max(0, lastPoint - EARLIER_POINTS_MAX);
-    for (let point = lastPoint; point >= firstPoint && record.linesAt(point).length === state.lines.length; point -= 1)
-      if (record.stateAt(point).key === state.key && (await this.#checker.fails({ point, losses }))) return { point, losses };
+    for (let point = lastPoint; point >= firstPoint && record.linesAt(point).length === state.lines.length; point -= 1) {
+      const crash = this.#withoutLoss(point);
+      if (record.stateAt(point).key === state.key && (await this.#checker.fails(crash))) return crash;
+    }
     return undefined;
   }
 

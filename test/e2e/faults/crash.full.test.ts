@@ -20,6 +20,7 @@ if (missing !== undefined) reportMissing(`the FUSE disk (${missing})`);
 const counter = readFileSync(new URL('../../../docs/examples/crash/counter.py', import.meta.url), 'utf8');
 const commands = ['--run', 'python3 -S store.py run {dir}', '--check', 'python3 -S store.py check {dir}'];
 const withoutFsync = counter.replace('os.fsync(file.fileno())', '');
+const inPlace = counter.replace("open(f'{path}.new'", 'open(path').replace(/os\.rename.*/, '');
 
 function prepare(program = counter) {
   const cwd = mkdtempSync(join(folder.path, "it's a test "));
@@ -74,10 +75,17 @@ describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
   });
 
   it.each(['kill,power-cut', 'power-cut'])('names a file that is rewritten in place, under %s', async (nemesis) => {
-    const program = counter.replace("open(f'{path}.new'", 'open(path').replace(/os\.rename.*/, '');
-    const result = await search(prepare(program), ...commands, '--nemesis', nemesis, '--set-up', 'echo 0 >{dir}/counter');
+    const result = await search(prepare(inPlace), ...commands, '--nemesis', nemesis, '--set-up', 'echo 0 >{dir}/counter');
     expect(result, result.stderr).toMatchObject({ code: 1, rules: [`file-rewritten-in-place ${nemesis.split(',')[0]}`] });
     expect(result.findings[0].isConfirmed).toBe(nemesis === 'power-cut' ? undefined : true);
+  });
+
+  // The first failure of these shards is a power cut that leaves zeros in the file, and a later one finds it empty.
+  it.each(['1/3', '2/3'])('gives one finding for a file that is rewritten in place, in shard %s', async (shard) => {
+    const options = ['--nemesis', 'power-cut', '--set-up', 'echo 0 >{dir}/counter', '--jobs', '1', '--shard', shard];
+    const result = await search(prepare(inPlace), ...commands, ...options);
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['file-rewritten-in-place power-cut'] });
+    expect(result.run.headline).toContain('a power cut after "truncate counter to 0 bytes"');
   });
 
   it('names a line that is printed before its write', async () => {
