@@ -30,7 +30,7 @@ export function isCrashViolation({ isConfirmed, knownReason }: CrashFinding): bo
   return isConfirmed !== false && knownReason === undefined;
 }
 
-export function classOfCrash({ rule, anomaly }: CrashFinding): FindingClass {
+export function classOfCrash({ rule, anomaly }: Pick<CrashFinding, 'rule' | 'anomaly'>): FindingClass {
   return { checker: 'crash-points', rule, anomaly };
 }
 

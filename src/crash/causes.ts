@@ -6,7 +6,7 @@
  */
 import { dirname } from 'node:path';
 import { type CrashFinding, type CrashKind, type Ms, patternOfFile } from '../core/index.ts';
-import { describeLoss, isPartial, nameEarlyLine, nameLoss, nameRange, quote } from './anomalies.ts';
+import { type Anomaly, describeLoss, isPartial, nameEarlyLine, nameLoss, nameRange, quote } from './anomalies.ts';
 import { bufferedOutput, hasLateLines } from './buffering.ts';
 import type { Example } from './kept-finding.ts';
 import type { CrashRecord, State } from './record.ts';
@@ -27,6 +27,8 @@ interface CausesOptions {
   readonly workloadLimitMs: Ms;
   /** Whether further failures are left unexplained. */
   readonly isOver: () => boolean;
+  /** Whether the user has accepted findings of this anomaly. */
+  readonly isAccepted: (anomaly: Anomaly) => boolean;
   readonly found: (example: Example) => void;
 }
 
@@ -187,7 +189,6 @@ export class Causes {
     const [leading = { index: 0 }] = losses;
     const steps = losses.map((loss) => ({ index: loss.index, inode: unsynced.inodeOf(loss) }));
     const partial = this.#partialWriteOf(leading.index);
-    if (isPartial(leading) && !this.#known.has(partial)) await this.#explainCrashesAround(leading.index);
     if (steps.some((step) => this.isKnown(step)) || (isPartial(leading) && this.#known.has(partial))) return true;
     const first = await checker.check(crash, state);
     const symptom = this.#symptomOf('loss', leading.index, first);
@@ -196,11 +197,16 @@ export class Causes {
       this.#add(signatures);
       return true;
     }
+    const anomaly = nameLoss(record, leading, unsynced);
+    // An accepted finding stays as it is, because the simpler crash may have a rule that is not accepted.
+    if (isPartial(leading) && !this.#options.isAccepted(anomaly)) {
+      await this.#explainCrashesAround(leading.index);
+      if (this.#known.has(partial)) return true;
+    }
     const failure = await checker.confirm(crash, first, state);
     if (failure === undefined) return false;
     const loss = losses.map((each) => describeLoss(record, each, unsynced));
     const lost = losses.flatMap((each) => (each.page === undefined ? unsynced.lostBy(each) : []));
-    const anomaly = nameLoss(record, leading, unsynced);
     const models = await this.#tryModels(crash);
     this.#add(signatures);
     this.#options.found({ ...crash, kind: 'power-cut', anomaly, what: `a power cut that ${loss[0]}`, state, failure, loss, lost, models });

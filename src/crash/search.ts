@@ -19,6 +19,7 @@ import {
   mapValues,
   matchesKnown,
   messageOf,
+  ruleOfCrashAnomaly,
   type Shard,
 } from '../core/index.ts';
 import { busyJobsOf, jobLimitOf } from '../run/index.ts';
@@ -158,10 +159,11 @@ class Search {
       kinds,
       workloadLimitMs: this.#workloadLimitMs,
       isOver: () => performance.now() > this.#endMs && this.#findings.some(isCrashViolation),
+      isAccepted: (anomaly) => this.#knownEntryFor({ rule: ruleOfCrashAnomaly(anomaly), anomaly }) !== undefined,
       found: (example) => {
         if (this.#crossings.excuse(example)) return;
         const kept = keepFinding(join(options.folder, `finding-${this.#findings.length + 1}`), options.program, this.#checker, example);
-        const entry = options.known?.find((each) => kept.isConfirmed !== false && matchesKnown(each, classOfCrash(kept)));
+        const entry = kept.isConfirmed === false ? undefined : this.#knownEntryFor(kept);
         const finding = { ...kept, ...defined({ knownReason: entry?.reason }) };
         if (example.record === undefined) this.#failingPoints.add(finding.point);
         this.#findings.push(finding);
@@ -215,6 +217,10 @@ class Search {
     const goals = [...this.#workloadGoals, ...this.#controlGoals, ...(Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [])];
     const failingPoints = consecutiveRanges([...this.#failingPoints].sort((a, b) => a - b));
     return { ...this.#progress(), ...(this.#findings.length > 0 && { failingPoints }), goals: [...this.#crossings.goals(), ...goals] };
+  }
+
+  #knownEntryFor(finding: Pick<CrashFinding, 'rule' | 'anomaly'>): KnownFinding | undefined {
+    return this.#options.known?.find((entry) => matchesKnown(entry, classOfCrash(finding)));
   }
 
   #progress(): CrashResult {

@@ -43,6 +43,14 @@ else:
     assert not is_done or os.pread(file, 4, 0) == b'data'
 `;
 
+const recordInTwoWrites = `import os, sys
+file = os.open(sys.argv[2] + '/log', os.O_RDWR | os.O_APPEND | os.O_CREAT)
+if sys.argv[1] == 'run':
+    os.write(file, b'key='); os.write(file, b'1'); print('stored', flush=True); os.fsync(file)
+else:
+    for record in os.pread(file, 9, 0).split(): int(record.removeprefix(b'key='))
+`;
+
 describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
   it.each(['default', 'ext4', 'posix'])('passes a correct program at every point on the model %s', async (model) => {
     const result = await search(prepare(), ...commands, '--file-system', model);
@@ -86,6 +94,17 @@ describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
     const result = await search(prepare(inPlace), ...commands, ...options);
     expect(result, result.stderr).toMatchObject({ code: 1, rules: ['file-rewritten-in-place power-cut'] });
     expect(result.run.headline).toContain('a power cut after "truncate counter to 0 bytes"');
+  });
+
+  // The shard has only the point before the fsync. The kill between the two writes fails too, but it belongs to another shard.
+  it.each([
+    ['zeros-after-append', 0, 'zeros-after-append power-cut'],
+    ['torn-write', 1, 'non-atomic-update kill'],
+  ])('with %s accepted, ends a shard that leaves zeros in a record with %i', async (rule, code, first) => {
+    const options = ['--set-up', 'touch {dir}/log', '--jobs', '1', '--shard', '3/4'];
+    const known = `{ checker: crash-points, rule: ${rule}, reason: seen }`;
+    const result = await search(prepare(recordInTwoWrites), ...commands, ...options, '--known', known);
+    expect([result.code, result.rules[0]], result.stderr).toEqual([code, first]);
   });
 
   it('names a line that is printed before its write', async () => {
