@@ -75,7 +75,10 @@ it('a program that stops sending is not held against the node', async () => {
 });
 
 it('a node that hangs is a violation, even if the program waits for it and sends no more', async () => {
-  const system = { atRequest: 'if (count > 11) return', server: { atOperation: 'if (count > 10) return' } };
+  // The program cannot tell by its own count when the node hangs, because it also counts the lines that abandon a slow attempt.
+  const marker = JSON.stringify(join(folder.path, 'node-hangs'));
+  const server = { atOperation: `if (count > 10) return fs.writeFileSync(${marker}, '')` };
+  const system = { atRequest: `if (fs.existsSync(${marker})) return`, server };
   const { code, output } = await run('waits', system, impatient);
   expect(code, output).toBe(1);
   expect(output).toContain('answered no client');
