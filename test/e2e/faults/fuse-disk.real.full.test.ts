@@ -58,7 +58,7 @@ function runUntilProven(cwd: string, args: string[]) {
 
 describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
   it.each([
-    ['rename-without-fsync', 'system.mjs', /"file":"log(\.new)?","lostBytes":[1-9]/],
+    ['rename-without-fsync', 'system.mjs', /"file":"log(\.new)?",("offset":\d+,)?"lostBytes":[1-9]/],
     ['no-directory-fsync', 'system.mjs', /"undone":\[[^\]]*"rename log\.new to log"/],
     ['unsynced-creation', 'posix.mjs', /"undone":\["create log"\]/],
   ])('finds %s, and records what the power cut removed', async (bug, module, removed) => {
