@@ -13,6 +13,7 @@ afterAll(() => folder.remove());
 const partitions = 'nemesis: { faults: [partition-leader], interval: 2s, duration: 1s }';
 /** Without `raft-safety`, only the clients' answers show the bug. */
 const staleRead = `bug: stale-read, checkers: [linearizability], ${partitions}`;
+const staleReadInScenarios = 'bug: stale-read, checkers: [linearizability], nemesis: { scenarios: true }';
 
 async function run(name: string, entry: string, ...args: string[]) {
   const suite = writeSuite(folder.path, name, [`{ name: kv, seeds: 1, ${entry} }`]);
@@ -43,20 +44,31 @@ describe('--stop-on-violation', () => {
     expect(JSON.parse(replayed.stdout)).toMatchObject({ identical: true, comparedBy: 'events' });
   });
 
+  // Drawn faults lose their hours before the search begins. Scenarios lose them in the search, so it must not be cut short.
   it.each([
-    ['drawn faults', staleRead],
-    ['scenarios', 'bug: stale-read, checkers: [linearizability], nemesis: { scenarios: true }'],
-  ])('leaves a run with %s that shrinks without its remaining hours, and says what it left out', async (_, entry) => {
+    ['drawn faults', staleRead, '1s'],
+    ['scenarios', staleReadInScenarios, '5m'],
+  ])('leaves a run with %s that shrinks without its remaining hours, and says what it left out', async (_, entry, budget) => {
     const { dir, stdout } = await run('hours', `timeLimit: 8h, ${entry}`, '--stop-on-violation');
     expect(stdout).toMatch(/^ {2}again .* --stop-on-violation$/m);
     expect(stdout).toContain('the load ended early');
     expect(stdout).not.toMatch(/^ {2}faults .*(failed|none planned)/m);
-    const shrunk = await cli('shrink', dir, '--budget', '1s', '--reporter', 'json');
+    const shrunk = await cli('shrink', dir, '--budget', budget, '--reporter', 'json');
     expect(shrunk.code).toBe(0);
     const plan = JSON.parse(readFileSync(join(JSON.parse(shrunk.stdout).dir, 'plan.json'), 'utf8'));
     expect(plan.phases.safetyMs).toBeLessThan(60_000);
     const { before, after } = JSON.parse(shrunk.stdout);
     for (const field of ['nodes', 'operations', 'faults']) expect(after[field]).toBeLessThanOrEqual(before[field]);
+  });
+
+  it('leaves a run with scenarios whose load also ends early when the budget of shrink allows no search', async () => {
+    const { dir } = await run('no-budget', `timeLimit: 8h, ${staleReadInScenarios}`, '--stop-on-violation');
+    const shrunk = await cli('shrink', dir, '--budget', '1ms', '--reporter', 'json');
+    const result = JSON.parse(shrunk.stdout);
+    expect([shrunk.code, result.end]).toEqual([0, 'budget']);
+    const verdict: RunVerdict = JSON.parse(readFileSync(join(result.dir, 'verdict.json'), 'utf8'));
+    expect(verdict.outcome).toBe('violation');
+    expect(verdict.durationMs).toBeLessThan(60_000);
   });
 
   it('changes nothing in a run without a violation', async () => {
