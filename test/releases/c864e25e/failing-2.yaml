@@ -1,0 +1,12 @@
+name: failing-2
+edition: 2
+system: raft
+nodes: 3
+bug: log-not-compared
+workload: { name: register, keys: 1 }
+concurrency: 3
+rate: 10
+seeds: 1
+config: { heartbeatMs: 200 }
+nemesis: { scenarios: true }
+limits: { minOkDuringFaults: 1 }
