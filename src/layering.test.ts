@@ -17,7 +17,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/cluster/attached': ['src/cluster/local', 'src/cluster', 'src/network', 'src/core'],
   'src/cluster/namespaces': ['src/cluster/local', 'src/images', 'src/network', 'src/core'],
   'src/cluster/simulated': ['src/cluster/disk-model', 'src/cluster', 'src/network', 'src/runtime', 'src/core'],
-  'src/suite': ['src/core'],
+  'src/formats': ['src/core'],
+  'src/suite': ['src/formats', 'src/core'],
   'src/compose': ['src/suite', 'src/core'],
   // What `import 'faultline/system'` gives a module of the user's: it may know nothing of the harness.
   'src/system': ['src/state-machine', 'src/runtime', 'src/core'],
@@ -31,7 +32,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/secrets': ['src/cluster/local', 'src/core'],
   'src/findings': ['src/core'],
   'src/report': ['src/findings', 'src/core'],
-  'src/serve': ['src/report', 'src/findings', 'src/store', 'src/core'],
+  'src/serve': ['src/report', 'src/findings', 'src/store', 'src/formats', 'src/core'],
   'src/run': [
     'src/secrets',
     'src/application',

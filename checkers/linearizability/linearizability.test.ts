@@ -19,7 +19,7 @@ import { numbered } from './event-source.ts';
 import { checkHistory, linearizability, modelNames, objectChecker } from './index.ts';
 
 const plan: Plan = {
-  format: 1,
+  format: 2,
   build: 'test',
   name: 'test',
   seed: 1,

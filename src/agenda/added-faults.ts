@@ -1,5 +1,5 @@
 /** Which of the faults that scenarios want a run may add to those of the user. */
-import { isOfEdition, type LackingFault, orUndefined, randomFaults as ourFaults, type RandomFault } from '../core/index.ts';
+import { type LackingFault, orUndefined, randomFaults as ourFaults, type RandomFault } from '../core/index.ts';
 import type { FaultShape } from '../scenarios/index.ts';
 import { type Subject, systemShapeOf } from './subject.ts';
 
@@ -41,14 +41,12 @@ export class AddedFaults {
   }
 
   shapeWith(hasFailovers: boolean): FaultShape {
-    const own = Object.entries(this.#ownFaults)
-      .filter(([, fault]) => isOfEdition(fault, this.#subject.plan))
-      .map(([name, { purpose, liarsMax, mayOverlap }]) => ({
-        name,
-        purpose,
-        isLie: liarsMax !== undefined,
-        mayOverlap: mayOverlap === true,
-      }));
+    const own = Object.entries(this.#ownFaults).map(([name, { purpose, liarsMax, mayOverlap }]) => ({
+      name,
+      purpose,
+      isLie: liarsMax !== undefined,
+      mayOverlap: mayOverlap === true,
+    }));
     return {
       ...systemShapeOf(this.#subject),
       hasFailovers,

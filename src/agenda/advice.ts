@@ -1,5 +1,5 @@
 /** What each reason means, and what a user changes to get a scenario that it leaves out. */
-import { type Agenda, capitalize, editionOf, formatDuration, type LeftOutReason, newestEdition, type Plan } from '../core/index.ts';
+import { type Agenda, capitalize, formatDuration, type LeftOutReason, type Plan } from '../core/index.ts';
 import { fullRunMs } from './choose.ts';
 
 /** Only the world `namespaces` can drop the packets of a connection. */
@@ -10,7 +10,6 @@ const lacks: Readonly<Record<LeftOutReason, string>> = {
   'named-faults': 'the suite names its faults',
   interval: 'the suite sets an interval',
   'time-limit': 'the time limit is short',
-  'old-edition': 'the entry has an earlier edition',
   'nemesis-option': '--nemesis replaces the scenarios',
   'not-default': 'a default run leaves it out',
   'needs-own-run': 'it needs a run of its own',
@@ -24,7 +23,7 @@ const lacks: Readonly<Record<LeftOutReason, string>> = {
 };
 
 /** These reasons are keys of a suite, or their options. */
-const settings: readonly LeftOutReason[] = ['not-asked', 'named-faults', 'interval', 'time-limit', 'old-edition'];
+const settings: readonly LeftOutReason[] = ['not-asked', 'named-faults', 'interval', 'time-limit'];
 
 /** `--scenario` refuses these. */
 const contradictingOptions: Partial<Record<LeftOutReason, string>> = { 'no-faults': '--nemesis', schedule: '--plan', swarm: '--explore' };
@@ -59,8 +58,7 @@ function changeFor(reason: LeftOutReason, plan: Plan): string {
   if (reason === 'not-asked') return 'set `nemesis.scenarios: true`';
   if (reason === 'named-faults') return 'remove `nemesis.faults`';
   if (reason === 'interval') return 'remove `nemesis.interval`';
-  if (reason === 'time-limit') return `raise the time limit to ${formatDuration(fullRunMs(plan.system.services !== undefined))}`;
-  return editionOf(plan) === 0 ? 'renew the baseline with --update-baseline' : `set \`edition: ${newestEdition}\``;
+  return `raise the time limit to ${formatDuration(fullRunMs(plan.system.services !== undefined))}`;
 }
 
 function adviceForPartitions({ hasDefaultFaults }: Agenda): string {

@@ -3,14 +3,14 @@ import {
   type Agenda,
   type AgendaItem,
   defined,
-  editionOf,
-  hasDefault,
   type LeftOutReason,
   type Ms,
   type ScenarioGroup,
+  type ScenarioRef,
   type ScenarioSelection,
   type SelectedItem,
   scenarioGroupNames,
+  selectedItem,
 } from '../core/index.ts';
 import { type Conditions, type FaultShape, groups, type Registration, type RunShape } from '../scenarios/index.ts';
 import { AddedFaults, type FaultSubject } from './added-faults.ts';
@@ -43,12 +43,12 @@ export function chooseAgenda(request: AgendaRequest, subject: AgendaSubject): Ch
 }
 
 /** The agenda of a run that has only these scenarios of an earlier run, with the same groups, and so with the same faults. */
-export function narrowAgenda(agenda: Agenda, names: readonly string[]): Agenda {
-  const items = [...new Set(names)].map((scenario): AgendaItem => {
-    const item = agenda.items.find((each) => each.scenario === scenario);
-    return { scenario, state: 'selected', ...(item?.state === 'selected' && defined({ faults: item.faults, lacks: item.lacks })) };
+export function narrowAgenda(agenda: Agenda, turns: readonly ScenarioRef[]): Agenda {
+  const items = [...new Set(turns.map(({ name }) => name))].map((scenario): AgendaItem => {
+    const { faults, lacks } = selectedItem(agenda, scenario) ?? {};
+    return { scenario, state: 'selected', ...defined({ faults, lacks }) };
   });
-  return { ...agenda, profile: 'alone', checksRecovery: true, items };
+  return { ...agenda, profile: 'alone', items };
 }
 
 /** The time limit of the default suite. A shorter one is taken for the wish to have a quick run. */
@@ -117,12 +117,9 @@ class Planner {
     return reasons.length > 0 && !this.#request.hasDefaultFaults ? [...reasons, 'named-faults'] : [...reasons, 'no-partition'];
   }
 
-  #unmet({ since = 0, needsDefaultFaults }: Conditions): LeftOutReason[] {
-    if (this.#only !== undefined) return [];
-    const reasons: LeftOutReason[] = [];
-    if (!this.#request.hasDefaultFaults && needsDefaultFaults?.(systemShapeOf(this.#subject)) === true) reasons.push('named-faults');
-    if (editionOf(this.#subject.plan) < since) reasons.push('old-edition');
-    return reasons;
+  #unmet({ needsDefaultFaults }: Conditions): LeftOutReason[] {
+    if (this.#only !== undefined || this.#request.hasDefaultFaults) return [];
+    return needsDefaultFaults?.(systemShapeOf(this.#subject)) === true ? ['named-faults'] : [];
   }
 
   #addFaultsOfGroups(): void {
@@ -133,7 +130,7 @@ class Planner {
     const group = this.#only === undefined ? 'database' : scenarioNamed(this.#only.name, this.#subject.system).group;
     if (group === 'database') this.#faults.addForDatabases(wantedBy('database'));
     // A failover alone has the snapshots that it has among the others.
-    if (group === 'failover' && hasDefault(this.#subject.plan, 'situations')) {
+    if (group === 'failover') {
       const snapshots = this.#faultShape.ownFaults.filter(({ purpose }) => purpose === 'snapshot').map(({ name }) => name);
       this.#faults.addForDatabases(wantedBy('database').filter((name) => snapshots.includes(name)));
     }

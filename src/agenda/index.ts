@@ -4,6 +4,5 @@
  */
 export { adviceFor, describeReasons, SILENT_OPTIONS } from './advice.ts';
 export { type AgendaRequest, type AgendaSubject, chooseAgenda, fullRunMs, narrowAgenda } from './choose.ts';
-export { earlierFieldsOf } from './earlier-fields.ts';
-export { FAILOVER_NODES_MIN, isOfNewerEdition, registrationOf, scenarioNamed, scenarioNamesOf, scenariosOfAll } from './names.ts';
-export { agendaOf, hasGroup } from './upgrade.ts';
+export { FAILOVER_NODES_MIN, registrationOf, scenarioNamed, scenarioNamesOf, scenariosOfAll } from './names.ts';
+export { agendaOf } from './of-plan.ts';

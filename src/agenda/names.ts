@@ -1,5 +1,5 @@
 /** The scenarios that a user can select for a system. A module's scenario takes the name from one of ours. */
-import { badInput, didYouMean, type Edition, editionOf, fixedNodesOf, type NodeId, type Plan, type ResolvedSystem } from '../core/index.ts';
+import { badInput, didYouMean, fixedNodesOf, type NodeId, type ResolvedSystem } from '../core/index.ts';
 import { type Registration, registry, type SystemShape } from '../scenarios/index.ts';
 
 /** With fewer nodes, no majority is left when the leader fails. */
@@ -12,14 +12,14 @@ export function scenarioNamesOf(system: ResolvedSystem): string[] {
 }
 
 /** Those that suit a system of this form. Whether each can run shows only in its run, which then names the remedy. */
-export function scenariosOfAll(system: ResolvedSystem, nodes: readonly NodeId[], edition: Edition): string[] {
+export function scenariosOfAll(system: ResolvedSystem, nodes: readonly NodeId[]): string[] {
   const hasServices = fixedNodesOf(system) !== undefined;
   const hasReplicas = system.services.some(({ layout, promises }) => {
     const mayBeReplicated = !hasServices || layout.hasLeader || promises.whoServes !== undefined;
     return mayBeReplicated && (layout.nodes ?? nodes).length >= FAILOVER_NODES_MIN;
   });
   const shape = { hasServices, nodeCount: nodes.length, hasReplicas, hasOwnFaults: hasOwnFaults(system) };
-  const suitable = registry.filter((each) => isSuitable(each, shape) && (each.since ?? 0) <= edition);
+  const suitable = registry.filter((each) => isSuitable(each, shape));
   return namesWith(suitable, system);
 }
 
@@ -30,11 +30,6 @@ export function isSuitable({ group, suits }: Registration, system: SystemShape):
   if (group === 'application' || suits === 'services') return hasServices;
   if (suits === 'own-faults') return system.hasOwnFaults;
   return suits === undefined || nodeCount > 1;
-}
-
-/** Edition 0 is no choice of the user, so its runs still name the scenarios of edition 1. */
-export function isOfNewerEdition({ since = 0 }: Pick<Registration, 'since'>, plan: Pick<Plan, 'edition'>): boolean {
-  return since > Math.max(1, editionOf(plan));
 }
 
 export function hasOwnFaults({ catalog: { faults = {} } }: ResolvedSystem): boolean {

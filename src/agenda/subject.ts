@@ -3,7 +3,6 @@ import {
   type AgendaItem,
   checkerOfKeyLevel,
   declaresWhoServes,
-  editionOf,
   type LeftOutReason,
   type Plan,
   type ResolvedSystem,
@@ -11,11 +10,11 @@ import {
   type SystemPlan,
 } from '../core/index.ts';
 import { type Registration, type RunShape, registry, type SystemShape } from '../scenarios/index.ts';
-import { FAILOVER_NODES_MIN, hasOwnFaults, isOfNewerEdition, isSuitable } from './names.ts';
+import { FAILOVER_NODES_MIN, hasOwnFaults, isSuitable } from './names.ts';
 
 export interface Subject {
   readonly system: ResolvedSystem;
-  readonly plan: Pick<Plan, 'edition' | 'checkers' | 'workload'> & { readonly system: Pick<SystemPlan, 'from' | 'nodes' | 'services'> };
+  readonly plan: Pick<Plan, 'checkers' | 'workload'> & { readonly system: Pick<SystemPlan, 'from' | 'nodes' | 'services'> };
   /** The names of the services that promise to replace their leader. */
   readonly clusters: readonly string[];
 }
@@ -36,7 +35,7 @@ export function runShapeOf(subject: Subject, hasFailovers: boolean, addedFaults:
   const hasPurposes = addedFaults.some((name) => subject.system.catalog.faults?.[name]?.purpose !== undefined);
   const checksKeys = Object.values(checkerOfKeyLevel).some((name) => checkers.includes(name));
   const testsStore = hasPurposes || checksKeys || workload.consistency !== undefined;
-  return { ...systemShapeOf(subject), edition: editionOf(subject.plan), hasFailovers, testsStore };
+  return { ...systemShapeOf(subject), hasFailovers, testsStore };
 }
 
 /**
@@ -52,8 +51,6 @@ export function listItems(
   return registry.flatMap((registration): AgendaItem[] => {
     const { group, isOnRequest } = registration;
     const scenario = registration.scenario.name;
-    // The pass of such a run says in one line that a newer edition tests more.
-    if (isOfNewerEdition(registration, subject.plan)) return [];
     if (group === 'failover' && mayFailOverUndeclared(subject)) return [{ scenario, state: 'left-out', reasons: ['no-failover'] }];
     const suitsEveryRun = group === 'coverage' && isOnRequest !== true;
     if (!suitsEveryRun && !isSuitable(registration, shape)) return [];

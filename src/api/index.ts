@@ -53,7 +53,7 @@ interface CommonOptions {
   readonly nemesis?: string | readonly string[];
   /** Names of scenarios, or `all`: one run for each, on a fresh cluster. `nemesis` then limits their kinds of fault. */
   readonly scenario?: string | readonly string[];
-  /** The set of defaults. Default: that of the suite, or the newest without one. */
+  /** Selects nothing: there is one set of defaults. */
   readonly edition?: 1 | 2;
   readonly nodes?: number;
   readonly concurrency?: number;

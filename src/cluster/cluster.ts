@@ -231,8 +231,6 @@ export interface Capabilities {
   readonly onlyCutsBetweenNodes?: string;
   /** Whether each node can have a disk of its own. Then the nodes of any program can lose power. Absent: they need none. */
   separateDisks?(): true | string;
-  /** What such disks need, for error messages. Default: another world, or root. */
-  readonly disksNeed?: string;
   /** Whether steps can wait for file operations. Absent: the world has no FUSE disks. */
   watchesFiles?(): true | string;
   /** Whether all traffic between nodes passes a router, which can drop single packets. */

@@ -19,7 +19,6 @@ export const leftOutReasons = [
   'named-faults',
   'interval',
   'time-limit',
-  'old-edition',
   'nemesis-option',
   'not-default',
   'needs-own-run',
@@ -44,6 +43,9 @@ export interface Agenda {
   readonly hasDefaultFaults: boolean;
   readonly items: readonly AgendaItem[];
 }
+
+/** The agenda of a run whose faults are written or drawn. */
+export const onlyCoverage: Agenda = { profile: 'drawn', groups: ['coverage'], checksRecovery: false, hasDefaultFaults: false, items: [] };
 
 export type AgendaItem = SelectedItem | LeftOutItem;
 

@@ -16,7 +16,6 @@ export * from './container.ts';
 export { explainCrash } from './crash-error.ts';
 export * from './crash-search.ts';
 export * from './deadline.ts';
-export * from './editions.ts';
 export * from './edn.ts';
 export * from './elections.ts';
 export * from './error.ts';

@@ -1,6 +1,5 @@
-import type { Agenda } from './agenda.ts';
+import type { Agenda, ScenarioGroup } from './agenda.ts';
 import type { ConsistencyLevel } from './consistency.ts';
-import type { Edition } from './editions.ts';
 import type { FaultStep } from './fault.ts';
 import { type FaultSpec, randomFaults } from './faults/kinds.ts';
 import type { InvariantPlan } from './invariants.ts';
@@ -15,7 +14,7 @@ import type { FieldsOfKeys, limitKeys, loadKeys, phaseKeys } from './suite-keys.
 import type { ClockRule, Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
-export const planFormat = 1;
+export const planFormat = 2;
 
 export const planNameLengthMax = 100;
 /** A plan's name is also the name of a folder in the results, next to the link `latest`. */
@@ -30,8 +29,6 @@ export interface Plan {
   /** 0 to 2^53-1. */
   readonly seed: number;
   readonly world: WorldName;
-  /** Absent: 1. */
-  readonly edition?: Edition;
   readonly system: SystemPlan;
   readonly workload: WorkloadPlan;
   readonly load: LoadPlan;
@@ -42,21 +39,18 @@ export interface Plan {
    * another node. Absent: such a fault is `missing`, because the run would differ from the schedule that the user wrote.
    */
   readonly faultsDrawn?: true;
-  /** For a seed of a swarm: the kinds of faults from which the seeds choose. Absent in plans of earlier releases. */
+  /** For a seed of a swarm: the kinds of faults from which the seeds choose. */
   readonly swarmKinds?: readonly string[];
   /**
    * The settings of the dynamic faults: those that the run chooses while it goes, for its scenarios and its open goals. Absent: the run
    * has only the fixed `faults`.
    */
   readonly aims?: DynamicFaultsPlan;
-  /** The load waits for the workers, and each kind of write must succeed again after the faults. Absent in plans of earlier releases. */
+  /** The load waits for the workers, and each kind of write must succeed again after the faults. Checkers need to know that of a history. */
   readonly hasGoals?: true;
-  /** The queries of the invariants are tested before they are believed. Absent in plans of earlier releases. */
+  /** The queries of the invariants are tested before they are believed. Checkers need to know that too. */
   readonly hasControls?: true;
-  /**
-   * The result of `shrink`. If it has a script, the load outlasts the time limit until all of it is sent. Absent in plans of earlier
-   * releases.
-   */
+  /** The result of `shrink`. If it has a script, the load outlasts the time limit until all of it is sent. */
   readonly isShrunk?: true;
   /** A run that passes removes its traces and `events.log` once its report is written. Absent: every run keeps them. */
   readonly traces?: 'retain-on-failure';
@@ -71,26 +65,40 @@ export interface Plan {
   readonly simulation?: SimulationPlan;
 }
 
-/** What implies the agenda in a plan that has none. New plans repeat it here, for modules and scripts. */
-export interface EarlierAgendaFields {
-  /** The run has the failover scenarios. */
-  readonly hasFailovers?: true;
-  /** The time that a system with services gets for `repeated-stalls`, beyond its time limit. */
-  readonly stallsMs?: Ms;
-  /** Which of the scenarios for databases the run has: those of a default run, or all. */
-  readonly databaseScenarios?: 'default' | 'all';
-  /** Recovery is judged and written keys are read back after each scenario. */
-  readonly isChecked?: true;
+/** Which faults a run may choose while it goes, and which it has chosen. A plan stores this under the key `aims`. */
+export type DynamicFaultsPlan = RoundsPlan | SequencePlan;
+
+/** The run has the scenarios of its agenda, in the order of its profile. */
+export interface RoundsPlan extends FaultChoice {
+  readonly kind: 'rounds';
+  /** Only for a system with services whose suite sets it: the average time from the start of one fault to that of the next. */
+  readonly intervalMs?: Ms;
 }
 
-/** Which faults a run may choose while it goes, and which it has chosen. A plan stores this under the key `aims`. */
-export interface DynamicFaultsPlan extends EarlierAgendaFields {
+/** The run repeats a few scenarios, and has no other faults. */
+export interface SequencePlan extends FaultChoice {
+  readonly kind: 'sequence';
+  /** Each repeat runs these in this order, and the last one is the run's test case. Only `shrink` makes a sequence of several. */
+  readonly turns: readonly ScenarioRef[];
+  /** `name` and `all`: the user has asked for the scenario in this way. */
+  readonly askedBy: (typeof sequenceAskers)[number];
+  /** The scenarios from which a search has drawn this one. It leaves the others to other seeds. */
+  readonly drawnFrom?: readonly string[];
+  /** The warm-up and the repeats end when the record has enough evidence, which may be before the time limit. */
+  readonly endsAtEvidence?: true;
+  /** By place: the faults at file operations that earlier runs of the search have tried. This run leaves them out. */
+  readonly triedPoints?: Readonly<Record<string, readonly string[]>>;
+}
+
+export const sequenceAskers = ['name', 'all', 'search', 'shrink'] as const;
+
+export interface FaultChoice {
+  /** `agendaOf` completes it for a run. */
+  readonly agenda: Agenda;
   /** The names of the random faults that may be added. */
   readonly randomFaults: readonly string[];
   /** How long such a fault lasts, unless it must outlast a failover. */
   readonly durationMs: Ms;
-  /** Only for a system with services whose suite sets it: the average time from the start of one fault to that of the next. */
-  readonly intervalMs?: Ms;
   /** Only if a system with services gets the scenarios for applications: the longest outage of each depth, in rising order. */
   readonly outagesMs?: readonly Ms[];
   /** The names of further random faults, which only the scenarios that need them inject. They have no goals of their own. */
@@ -99,18 +107,8 @@ export interface DynamicFaultsPlan extends EarlierAgendaFields {
   readonly allowsFullSpeed?: true;
   /** A scenario aims at file operations, so the nodes get FUSE disks. */
   readonly watchesFiles?: true;
-  /** By place: the faults at file operations that earlier runs of the search have tried. This run leaves them out. */
-  readonly triedPoints?: Readonly<Record<string, readonly string[]>>;
   /** The faults of the system that have a `purpose`. They restart and empty nodes only through the harness, which checkers rely on. */
   readonly faultsWithPurpose?: readonly string[];
-  /** The run repeats this scenario, and has no other faults. */
-  readonly only?: ScenarioSelection;
-  /** The warm-up and the repeats of `only` end when the record has enough evidence, which may be before the time limit. */
-  readonly endsAtEvidence?: true;
-  /** The sequence of scenarios that `shrink` has kept of a run. Each repeat runs them in this order. The last one is that of `only`. */
-  readonly turns?: readonly ScenarioRef[];
-  /** A search has drawn the scenario of `only` from these, and leaves the others to other seeds. */
-  readonly drawnFrom?: readonly string[];
   /**
    * For how long the load may be extended beyond the time limit, to add faults for open goals. 0 if the user's time limit is short: goals
    * are then not required.
@@ -121,8 +119,8 @@ export interface DynamicFaultsPlan extends EarlierAgendaFields {
    * order, each as soon as the system works again.
    */
   readonly added: readonly string[];
-  /** Absent in plans of earlier releases. `agendaOf` gives that of any plan. */
-  readonly agenda?: Agenda;
+  /** The plan was stored in another format, and has not failed since. Its scenarios may take other steps now, and so miss its bug. */
+  readonly isMigrated?: true;
 }
 
 /** Whether the run goes on after its time limit until the goals of its faults are met. */
@@ -130,14 +128,31 @@ export function pursuesGoals({ aims }: Pick<Plan, 'aims'>): boolean {
   return aims !== undefined && aims.overtimeMs > 0;
 }
 
-/** The scenarios of a plan that has no other faults. Undefined for any other plan. */
-export function scenarioSequenceOf({ aims }: Pick<Plan, 'aims'>): readonly ScenarioRef[] | undefined {
-  return aims?.only === undefined ? undefined : (aims.turns ?? [{ name: aims.only.name }]);
+/** Whether the run has the faults and clients of this group of scenarios. */
+export function hasGroup({ aims }: Pick<Plan, 'aims'>, group: ScenarioGroup): boolean {
+  return aims?.agenda.groups.includes(group) === true;
+}
+
+/** Undefined unless the run repeats a sequence of scenarios. */
+export function sequenceOf({ aims }: Pick<Plan, 'aims'>): SequencePlan | undefined {
+  return aims?.kind === 'sequence' ? aims : undefined;
+}
+
+/** The last scenario of such a run. */
+export function soleScenarioOf(plan: Pick<Plan, 'aims'>): ScenarioSelection | undefined {
+  const sequence = sequenceOf(plan);
+  const last = sequence?.turns.at(-1);
+  return last && { name: last.name, isRequired: sequence?.askedBy === 'name' || sequence?.askedBy === 'shrink' };
 }
 
 /** The one scenario that the user has asked this run for. Such a run is reported as a test case, unlike a seed of a search. */
-export function askedScenarioOf({ aims }: Pick<Plan, 'aims'>): ScenarioSelection | undefined {
-  return aims?.drawnFrom === undefined ? aims?.only : undefined;
+export function askedScenarioOf(plan: Pick<Plan, 'aims'>): ScenarioSelection | undefined {
+  return sequenceOf(plan)?.askedBy === 'search' ? undefined : soleScenarioOf(plan);
+}
+
+/** The fields of a sequence that has only this scenario. */
+export function turnOf({ name, isRequired }: ScenarioSelection): Pick<SequencePlan, 'kind' | 'turns' | 'askedBy'> {
+  return { kind: 'sequence', turns: [{ name }], askedBy: isRequired ? 'name' : 'all' };
 }
 
 /** The operations that a run must send, however long they take. Undefined if the time limit ends the load. */

@@ -25,7 +25,7 @@ export interface ScenarioResult {
   readonly advice?: string;
   /** When it ran, with the checks after it, on the clock of the history. Empty if it never ran; other faults may still have tested it. */
   readonly spans: readonly Span[];
-  /** What had to happen in a scenario whose steps have run. `lack`: what was missing, if no attempt has shown it. From edition 2 on. */
+  /** What had to happen in a scenario whose steps have run. `lack`: what was missing, if no attempt has shown it. */
   readonly situation?: { readonly what: string; readonly isSeen: boolean; readonly lack?: string };
   /** For a scenario that aims at file operations: how many classes of them it has seen, how many of these a fault has met, and the faults that it has tried. */
   readonly points?: { readonly seen: number; readonly reached: number; readonly tried: readonly string[] };

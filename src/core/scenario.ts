@@ -17,7 +17,7 @@ export interface Scenario<Place extends ScenarioPlace = ScenarioService, Context
   readonly description?: string;
   /**
    * @experimental What must really happen, beyond its faults: `the follower has missed a delete`. `run` then returns true if it has seen
-   * this, and otherwise a text that says what was missing. From edition 2 on, a pass names a situation that was never seen.
+   * this, and otherwise a text that says what was missing. A pass names a situation that was never seen.
    */
   readonly situation?: string;
   /** The kinds of fault that it injects, or names like `kill-all`. It runs only if the faults of the run include them all. */
@@ -89,7 +89,7 @@ export interface ScenarioContext {
 /** @experimental The whole context that every scenario gets. */
 export interface FullScenarioContext extends ScenarioContext {
   readonly view: FullScenarioView;
-  /** From edition 2 on, for a system without services. */
+  /** For a system without services. */
   readonly clients?: ScenarioClients;
   /** The number of this attempt, counted from the seed. A scenario uses it to vary the order of its steps. */
   readonly turn?: number;
@@ -156,7 +156,7 @@ type FaultIds = readonly string[];
 /**
  * @experimental The replicas of one service. It knows only leaders, acknowledged writes and whole links.
  * Shares are shares of the shortest failover. If an `await` function waits in vain, the scenario ends
- * there as not triggered; after a `try` function it goes on. From edition 2 on, nodes that must serve
+ * there as not triggered; after a `try` function it goes on. Nodes that must serve
  * and were awaited in vain get the deadline of the majority phase, unless the call has its own bound.
  */
 export interface ScenarioCluster {

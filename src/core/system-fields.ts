@@ -331,9 +331,9 @@ export interface SystemCatalog {
   /**
    * Draws settings for a search like `faultline sim`. `draw(name, values)` picks one of the values, always the same for a seed and a name. `kept` are
    * settings that the user has fixed; the drawn ones must fit them. Settings that are not drawn keep their defaults. List the
-   * default first: the seeds of `overlapping-tasks` and `file-points` draw only the other values. `edition` is that of the run.
+   * default first: the seeds of `overlapping-tasks` and `file-points` draw only the other values. `version` is always 2.
    */
-  drawSettings?(draw: DrawSetting, kept: JsonObject, edition?: number): JsonObject;
+  drawSettings?(draw: DrawSetting, kept: JsonObject, version?: number): JsonObject;
   /** Its commands for running nodes, by name: `status`, or two words like `members add`. */
   readonly commands?: Readonly<Record<string, SystemCommand>>;
   /** `faultline SYSTEM test`: a test that the system's options describe, instead of a suite. A system has either `test` or `commands`. */

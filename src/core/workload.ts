@@ -1,6 +1,5 @@
 import type { About } from './about.ts';
 import type { Checker, SequentialModel } from './checker.ts';
-import { hasDefault } from './editions.ts';
 import { badInput } from './error.ts';
 import type { InvariantPlan } from './invariants.ts';
 import type { Json } from './json.ts';
@@ -152,13 +151,9 @@ export function workloadDefaults({ name, operations, keyCount = 5, operationsPer
   return { name, keyCount, operationsPerRotation, mix, ...(invariants && { invariants }) };
 }
 
-/** The part of a plan that makes clients share their keys. It is empty if `chosen` asks for a rotation, and in edition 0. */
-export function keySharing(
-  { changesPerKey }: Workload,
-  chosen: Partial<WorkloadPlan>,
-  entry: Pick<Plan, 'edition'> = {},
-): Pick<WorkloadPlan, 'changesPerKey'> {
-  const isShared = chosen.operationsPerRotation === undefined && hasDefault(entry, 'shared-keys');
+/** The part of a plan that makes clients share their keys. It is empty if `chosen` asks for a rotation. */
+export function keySharing({ changesPerKey }: Workload, chosen: Partial<WorkloadPlan>): Pick<WorkloadPlan, 'changesPerKey'> {
+  const isShared = chosen.operationsPerRotation === undefined;
   return isShared && changesPerKey !== undefined ? { changesPerKey } : {};
 }
 

@@ -63,7 +63,7 @@ export function kindsWithGoals(view: RunView): string[] {
   const steps = faults.filter(({ id }) => !ofScenarios.has(id));
   const others = [...allowedFaults(view), ...steps].map(({ kind }) => kind);
   // A scenario of disks that runs alone needs a kind to use, or to ask for.
-  if (aims?.only !== undefined) others.push('power-cut');
+  if (aims?.kind === 'sequence') others.push('power-cut');
   return [...new Set([...usualKinds, ...others])];
 }
 

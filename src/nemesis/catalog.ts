@@ -25,7 +25,7 @@ export const scenarioGroups: readonly Section[] = [
   {
     title: 'For databases',
     introduction:
-      'These are for a system without services, and most need [a few lines in its module](../guides/snapshots-and-members.md). A default run has `member-returns`, `snapshot-catch-up` and `full-speed`, and `unsynced-ack` if it has no failovers. From edition 2 on, it also has `busy-snapshots`, `candidate-restarts` and `outdated-snapshot`. Their time is added to its time limit. `--scenario all` and `--budget` have all of them. A suite that names its `faults` beside `scenarios: true` has none.',
+      'These are for a system without services, and most need [a few lines in its module](../guides/snapshots-and-members.md). A default run has `member-returns`, `busy-snapshots`, `snapshot-catch-up`, `candidate-restarts`, `outdated-snapshot` and `full-speed`, and `unsynced-ack` if it has no failovers. Their time is added to its time limit. `--scenario all` and `--budget` have all of them. A suite that names its `faults` beside `scenarios: true` has none.',
     scenarios: scenariosInGroup('database'),
   },
   {

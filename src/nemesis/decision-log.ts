@@ -18,7 +18,7 @@ export class DecisionLog {
     const storedIds = new Set(plan.aims?.added);
     this.scheduled = plan.faults.filter(({ id }) => !storedIds.has(id));
     // The stored plan of a single scenario is that test case, whichever faults it had the last time.
-    this.stored = plan.aims?.only === undefined ? plan.faults.filter(({ id }) => storedIds.has(id)) : [];
+    this.stored = plan.aims?.kind !== 'sequence' ? plan.faults.filter(({ id }) => storedIds.has(id)) : [];
     this.#reservedIds = new Set([...this.scheduled, ...this.stored].map(({ id }) => id));
     this.#plan = plan;
     this.#core = plan.core;

@@ -6,7 +6,6 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { hasGroup } from '../agenda/index.ts';
 import {
   type Bound,
   brokenLinksOf,
@@ -22,6 +21,7 @@ import {
   type FaultSpec,
   type FaultStep,
   fromCallback,
+  hasGroup,
   type Injection,
   type Ms,
   type NodeId,

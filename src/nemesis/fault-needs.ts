@@ -74,8 +74,6 @@ export interface FaultSupport {
   readonly isEncrypted: boolean;
   /** Whether it can be known which data on a node's disk would survive a power cut, or why not. */
   readonly durable: true | string;
-  /** What would make that known, for error messages. */
-  readonly disksNeed: string;
   /** Whether its nodes can restart on another program, or why not. */
   readonly binaries: true | string;
   /** The system's own roles. */
@@ -128,7 +126,6 @@ export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, s
     clientStreams: servicesWithClients(system).some(({ clients }) => clients.transport === 'stream'),
     isEncrypted,
     durable: isSimulated || isDurable || (capabilities.separateDisks?.() ?? 'their disks are not known'),
-    disksNeed: capabilities?.disksNeed ?? '--world namespaces or root',
     binaries: isSimulated ? 'the simulation runs no binaries' : Object.hasOwn(settings, 'binary') || `"${name}" has no setting \`binary\``,
     roles: services.flatMap(({ observation }) => observation.roles ?? []),
     faults,
@@ -210,7 +207,7 @@ function unmetByHold(support: FaultSupport): UnmetNeed | undefined {
 
 function unmetByKind(
   step: FaultSpec,
-  { system, can, durable, disksNeed, binaries, leader, faults, isSimulated, onlyCuts }: FaultSupport,
+  { system, can, durable, binaries, leader, faults, isSimulated, onlyCuts }: FaultSupport,
 ): UnmetNeed | undefined {
   const { kind } = step;
   if (step.kind === 'slow-disk' && (step.file ?? step.occurrence) !== undefined) {
@@ -236,7 +233,7 @@ function unmetByKind(
     return { path: ['kind'], expected: 'a fault that needs no leader', got: `"${kind}"`, why };
   }
   if (durable === true || acts?.on !== 'processes' || acts.how !== 'power-cut') return undefined;
-  const why = `power cuts of "${system}" need ${disksNeed}: ${durable}`;
+  const why = `power cuts of "${system}" need FUSE disks or root: ${durable}`;
   return { path: ['kind'], expected: 'kill', got: `"${kind}"`, why };
 }
 

@@ -15,7 +15,6 @@ function knownResultsOf(name: string, system: object = {}) {
   const { view } = new ScriptedRun({
     faults: ['partition-isolate', 'reset'],
     system,
-    plan: { edition: 2 },
     aims: { agenda, only: { name, isRequired: false }, scenarioFaults: ['hold', 'delay'] },
     view: { clusters: [''] },
   });

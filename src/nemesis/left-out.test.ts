@@ -14,7 +14,7 @@ function application(setting: { services: ReturnType<typeof service>[]; system?:
   ];
   const agenda: Agenda = { profile: 'services', groups: ['application', 'coverage'], checksRecovery: true, hasDefaultFaults: false, items };
   const links = setting.services.length > 1 ? [link(api, db)] : [];
-  return new ScriptedRun({ ...setting, links, faults: ['kill'], aims: { outagesMs: [5500], isChecked: true, agenda } }).runner;
+  return new ScriptedRun({ ...setting, links, faults: ['kill'], aims: { outagesMs: [5500], agenda } }).runner;
 }
 
 it('names a scenario that the named faults leave out, and does not require it', () => {
@@ -39,7 +39,7 @@ it('says which fault a scenario has lacked, once it has run', () => {
   const items: AgendaItem[] = [{ scenario: fullSpeed.name, state: 'selected', faults: [], lacks }];
   const agenda: Agenda = { profile: 'alone', groups: ['coverage'], checksRecovery: true, hasDefaultFaults: true, items };
   const only = { name: fullSpeed.name, isRequired: true };
-  const { runner } = new ScriptedRun({ faults: ['kill'], aims: { isChecked: true, only, agenda } });
+  const { runner } = new ScriptedRun({ faults: ['kill'], aims: { only, agenda } });
   expect(lackingFaultRemarks(runner)).toEqual([]);
   runner.cases[0]?.attempts.push({ places: ['the cluster'], fromMs: 0 });
   expect(lackingFaultRemarks(runner)).toEqual(['full-speed ran without slow-disk: there is no strace']);

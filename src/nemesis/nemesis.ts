@@ -6,7 +6,6 @@ import {
   damagedBy,
   type FaultReport,
   type FaultStep,
-  hasDefault,
   type Json,
   lateCopiesMsOf,
   type Ms,
@@ -276,7 +275,7 @@ function keepNodes(options: NemesisOptions, leaderships: Leaderships, steps: rea
       lateNodes.started(node);
     },
     missedStart(node, fromMs) {
-      if (hasDefault(plan, 'restart-late-nodes')) lateNodes.missedStart(node, fromMs);
+      lateNodes.missedStart(node, fromMs);
     },
     killedHalted(node) {
       for (const step of steps) step.disturb();

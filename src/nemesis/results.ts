@@ -10,7 +10,9 @@ import {
   messageOf,
   type ScenarioResult,
   type ScenarioSelection,
+  sequenceOf,
   servicesOf,
+  soleScenarioOf,
   testOfScenarios,
   testOfSituation,
 } from '../core/index.ts';
@@ -36,14 +38,15 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const { aims } = run.plan;
   const statuses = runner.cases.flatMap((each) => finalStatuses(each, run).map((status) => ({ ...status, of: each })));
   const remarks = [...runner.remarks, ...scheduleRemarks(runner), ...lackingFaultRemarks(runner)];
-  if (aims?.only !== undefined) {
+  const sole = soleScenarioOf(run.plan);
+  if (sole !== undefined) {
     const bestFirst = statuses.toSorted((a, b) => rankStatus(b) - rankStatus(a));
-    const own = bestFirst.filter(({ result }) => result.scenario === aims.only?.name);
-    const { drawnFrom } = aims;
+    const own = bestFirst.filter(({ result }) => result.scenario === sole.name);
+    const drawnFrom = sequenceOf(run.plan)?.drawnFrom;
     return {
       goals:
         drawnFrom === undefined
-          ? [...goalsOfOne(aims.only, own), ...situationGoals(own, 'alone')]
+          ? [...goalsOfOne(sole, own), ...situationGoals(own, 'alone')]
           : [...goalsOfDrawn(drawnFrom, own), ...situationGoals(own, 'among others')],
       results: bestFirst.map(({ result }) => result),
       remarks,

@@ -208,7 +208,7 @@ export class ScenarioCall {
       waitFor: (condition, withinMs) => {
         if (typeof condition !== 'function') throw unexpected('a function to wait for', condition);
         const bound = { ms: Math.min(this.#boundOf(withinMs).ms, this.#leftMs()) };
-        // Edition 1 keeps its slower polls, so that its simulated runs stay the same.
+        // A scenario that watches its clients ends a step at its evidence, and must not miss the moment.
         const pollMs = this.#clients === undefined ? CONDITION_POLL_MS : POLL_MS;
         return this.#call(
           'waitFor',

@@ -1,5 +1,5 @@
 /** One scenario in one run: where it can run, its attempts so far, and the goals and results that follow from them. */
-import { adviceFor, describeReasons, isOfNewerEdition } from '../agenda/index.ts';
+import { adviceFor, describeReasons } from '../agenda/index.ts';
 import {
   defined,
   describePlace,
@@ -10,14 +10,13 @@ import {
   goal,
   type LeftOutItem,
   type Ms,
-  newestEdition,
   type ScenarioGoal,
   type ScenarioPlace,
   type ScenarioPoints,
   type ScenarioRef,
   type ScenarioResult,
   type ScenarioState,
-  scenarioSequenceOf,
+  sequenceOf,
   testOfScenarios,
 } from '../core/index.ts';
 import { adviceForTotalOutage, causesFailovers, type Registration, silentConnections } from '../scenarios/index.ts';
@@ -188,7 +187,7 @@ export class ScenarioCase {
         }
         names.add(name);
       }
-      const refs = scenarioSequenceOf(view.plan)?.filter(({ name }) => name === scenario.name);
+      const refs = sequenceOf(view.plan)?.turns.filter(({ name }) => name === scenario.name);
       return places.filter((place) => refs?.some((ref) => isAt(ref, place)) ?? true);
     });
   }
@@ -209,8 +208,6 @@ export class ScenarioCase {
 
   #unmetNeed(place: string): Obstacle | undefined {
     const { view } = this;
-    if (isOfNewerEdition(this.registration ?? {}, view.plan))
-      return { lack: 'it is part of a newer edition', advice: `Use --edition ${newestEdition}` };
     const { needs = [] } = this.scenario;
     if (needs.length === 0) return undefined;
     if (needs.includes('reordering') && !view.tolerates('reorder')) {

@@ -13,7 +13,6 @@ import {
   faultKindOf,
   formatSeconds,
   getOrInsert,
-  isOfEdition,
   isTolerated,
   type KindView,
   type Ms,
@@ -166,7 +165,7 @@ function systemFaults({ plan, system }: RunView): SystemFaultView[] {
   const { faults = {} } = system.catalog;
   const isSuitable = (name: string): boolean => (randomFaultsWith(faults).get(name)?.minNodes ?? 1) <= plan.system.nodes.length;
   return Object.entries(faults)
-    .filter(([name, fault]) => isSuitable(name) && isOfEdition(fault, plan))
+    .filter(([name]) => isSuitable(name))
     .map(([name, fault]) => ({
       name,
       purpose: fault.purpose,

@@ -73,7 +73,7 @@ const stateWords: Readonly<Record<RunState, string>> = {
 const gateSigns: Readonly<Record<GateState, string>> = { met: '✅', failed: '❌', unmeasured: '❔', deferred: '⏳' };
 
 export function renderMarkdown(document: CampaignDocument): string {
-  const { summary, suite, reasons, rerun = [], page, hint } = document;
+  const { summary, suite, reasons, rerun = [], page } = document;
   const { gate = [], error, exitCode, shard, sometimes, runs } = summary;
   const all = failingProblems(document);
   const problems = all.slice(0, PROBLEMS_MAX);
@@ -93,7 +93,6 @@ export function renderMarkdown(document: CampaignDocument): string {
     ...runSection(document),
     ...overviewRows(overviewOfCampaign(document), (finding) => told.has(keyOfClass(finding))).flatMap(overviewSection),
     ...(sometimes === undefined || exitCode === 1 ? [] : [folded('Sometimes assertions', escapeMarkdown(describeSometimes(sometimes)))]),
-    ...(hint === undefined ? [] : [`**hint**: ${escapeMarkdown(hint)}`]),
     ...(page === undefined ? [] : [`All runs on one page: ${escapeMarkdown(page)}`]),
   ];
   return `${parts.join('\n\n')}\n`;

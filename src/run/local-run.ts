@@ -24,7 +24,6 @@ import {
   type Finding,
   type Goal,
   type HistoryEvent,
-  hasDefault,
   isJsonObject,
   isTraced,
   type JsonObject,
@@ -489,7 +488,7 @@ class LocalRun {
     const world = worldNamed(plan.world);
     const faults = possibleFaults(plan);
     const kinds = faults.map(({ kind }) => kind);
-    const ofMachines = { mayLosePower: kinds.includes('power-cut'), cutsProxyDials: hasDefault(plan, 'connect-timeouts') };
+    const ofMachines = { mayLosePower: kinds.includes('power-cut') };
     const settings = {
       runId: this.#writer.runId,
       runFolder: this.#writer.dir,

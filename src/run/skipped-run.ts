@@ -1,5 +1,5 @@
 /** A run that starts no cluster, because its scenario is known to be skipped. It has a folder and a verdict, but no checker has a result. */
-import { askedScenarioOf, hasDefault, isSkipped, type Plan, type RunVerdict } from '../core/index.ts';
+import { isSkipped, type Plan, type RunVerdict, sequenceOf } from '../core/index.ts';
 import { judgeKnownSkip } from '../nemesis/index.ts';
 import { lastingServicesOf } from './goals/places.ts';
 import { createPlannedView, type PlannedViewOptions } from './goals/planned-view.ts';
@@ -25,10 +25,9 @@ export function skippedPhases(options: PlannedViewOptions): RunPhasesResult | un
 
 /** Whether the run has nothing to do but a scenario of `all`. A scenario that the user has named is never skipped. */
 function maySkip(plan: Plan): boolean {
-  const { aims, faults, core, phases } = plan;
+  const { faults, core, phases } = plan;
   const hasMajorityPhase = core !== undefined && phases.coreMs > 0;
-  const hasOtherFaults = faults.length > 0 || hasMajorityPhase || aims?.turns !== undefined;
-  return hasDefault(plan, 'skips-without-cluster') && askedScenarioOf(plan)?.isRequired === false && !hasOtherFaults;
+  return sequenceOf(plan)?.askedBy === 'all' && faults.length === 0 && !hasMajorityPhase;
 }
 
 /** Whether this is the verdict of such a run. */

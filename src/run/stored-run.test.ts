@@ -17,7 +17,7 @@ const stored = fileURLToPath(new URL('../../test/fixtures/simulated-run-1', impo
 describe('a run that an earlier build stored', () => {
   it('can be read: plan, history, trace, events and verdict', () => {
     const reader = openRun(stored, parsePlan);
-    expect(reader.plan).toMatchObject({ format: 1, world: 'simulated', seed: 1, system: { nodes: ['n1', 'n2', 'n3'] } });
+    expect(reader.plan).toMatchObject({ format: 2, world: 'simulated', seed: 1, system: { nodes: ['n1', 'n2', 'n3'] } });
     expect(reader.plan.faults.map(({ kind }) => kind)).toEqual(['disk-loss', 'kill']);
     expect(reader.plan.load.script).toHaveLength(3);
     expect([...reader.history()]).toHaveLength(15);

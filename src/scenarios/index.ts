@@ -34,11 +34,10 @@ import * as members from './database/members.ts';
 import { faultsOfOverlaps, overlappingTasks } from './database/overlapping-tasks.ts';
 import * as snapshots from './database/snapshots.ts';
 import { faultsOfSystem, systemFaults } from './database/system-faults.ts';
-import type { Registration, RunShape } from './registration.ts';
+import type { Registration } from './registration.ts';
 
 const notByDefault = (): boolean => false;
-const fromEdition2 = ({ edition }: RunShape): boolean => edition >= 2;
-const ofLongScenario = { group: 'database', since: 2, isDefault: notByDefault, snapshots: 'never', disturbsTasks: true } as const;
+const ofLongScenario = { group: 'database', isDefault: notByDefault, snapshots: 'never', disturbsTasks: true } as const;
 const slowDisks = (): string[] => ['slow-disk'];
 
 /**
@@ -56,7 +55,7 @@ export const registry: readonly Registration[] = [
   { scenario: lateAppend, group: 'failover', snapshots: 'odd' },
   { scenario: votes.lateVotes, group: 'failover', needsWholeTime: true },
   { scenario: votes.voterRestarts, group: 'failover', needsWholeTime: true },
-  { scenario: unsyncedLeader, group: 'failover', suits: 'nodes', since: 2, needsDefaultFaults: () => true, wants: slowDisks },
+  { scenario: unsyncedLeader, group: 'failover', suits: 'nodes', needsDefaultFaults: () => true, wants: slowDisks },
   { scenario: outages.mixedFaults, group: 'failover' },
   { scenario: logs.figureEight, group: 'failover', snapshots: 'odd', needsWholeTime: true },
   { scenario: logs.thirdLeader, group: 'failover', isClosing: true, snapshots: 'odd' },
@@ -69,14 +68,14 @@ export const registry: readonly Registration[] = [
     isDefault: notByDefault,
     adviceOnSituation: members.adviceOnVoters,
   },
-  { scenario: busySnapshots, group: 'database', suits: 'replicas', since: 2, wants: slowDisks, snapshots: 'always' },
+  { scenario: busySnapshots, group: 'database', suits: 'replicas', wants: slowDisks, snapshots: 'always' },
   { scenario: snapshots.snapshotCatchUp, group: 'database', suits: 'replicas' },
-  { scenario: candidateRestarts, group: 'database', suits: 'replicas', isDefault: fromEdition2 },
+  { scenario: candidateRestarts, group: 'database', suits: 'replicas' },
   { scenario: snapshots.snapshotRestart, group: 'database', suits: 'replicas', isDefault: notByDefault, wants: slowDisks },
   { scenario: laggingVoter, group: 'database', suits: 'replicas', isDefault: notByDefault, wants: slowDisks },
   { scenario: interruptedCompaction, group: 'database', isDefault: notByDefault, wants: faultsOfCompactions, snapshots: 'never' },
   { scenario: snapshots.interruptedTransfer, group: 'database', suits: 'replicas', isDefault: notByDefault },
-  { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas', isDefault: fromEdition2 },
+  { scenario: snapshots.outdatedSnapshot, group: 'database', suits: 'replicas' },
   // The failovers have a power cut of their own.
   { scenario: unsyncedAck, group: 'database', isDefault: ({ hasFailovers }) => !hasFailovers, wants: faultsOfUnsyncedAck },
   { scenario: systemFaults, group: 'database', suits: 'own-faults', isDefault: notByDefault, wants: faultsOfSystem },
@@ -100,7 +99,6 @@ export const registry: readonly Registration[] = [
   {
     scenario: repeatedStalls,
     group: 'application',
-    since: 1,
     needsDefaultFaults: () => true,
     extraMs: timeForStalls,
     aloneMs: ALL_STALLS_MS,

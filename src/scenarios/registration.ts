@@ -1,7 +1,6 @@
 /** What a line of the registry says about a scenario, and what a whole group needs. `src/agenda` selects scenarios by these alone. */
 import type { FullScenario, FullScenarioView } from '../system/index.ts';
 
-type Edition = NonNullable<FullScenarioView['plan']['edition']>;
 type ScenarioGroup = NonNullable<FullScenarioView['agenda']>['groups'][number];
 
 /** What decides which scenarios suit a system. */
@@ -15,14 +14,13 @@ export interface SystemShape {
 
 /** What decides which scenarios a default run has. */
 export interface RunShape extends SystemShape {
-  readonly edition: Edition;
   readonly hasFailovers: boolean;
   /** Whether its checks are those of a store. Those of other systems may rest on time, like a failure detector's. */
   readonly testsStore: boolean;
 }
 
 /** What decides which faults the scenarios add to a run. */
-export interface FaultShape extends Omit<RunShape, 'testsStore' | 'edition'> {
+export interface FaultShape extends Omit<RunShape, 'testsStore'> {
   /** Whether the chosen faults kill nodes, and the system keeps its writes if all of them stop. */
   readonly mayStopAll: boolean;
   readonly canCutPower: boolean;
@@ -42,8 +40,6 @@ interface OwnFault {
 
 /** When a scenario or a group is part of a run that has the scenarios in turn. One that the user names always runs. */
 export interface Conditions {
-  /** The first edition that has it. Default: 0. */
-  readonly since?: Edition;
   /** Whether a suite that names its faults leaves it out, and so keeps the scenarios that it was written for. */
   needsDefaultFaults?(system: SystemShape): boolean;
   /** The faults that it adds to the run, as far as the system tolerates them. */
@@ -115,7 +111,6 @@ export const groups: Readonly<Record<ScenarioGroup, GroupRegistration>> = {
   },
   database: {
     title: 'the scenarios for databases',
-    since: 1,
     needsDefaultFaults: () => true,
     wants: faultsOfSnapshotsAndMembers,
   },

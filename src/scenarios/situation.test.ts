@@ -11,13 +11,14 @@ const clients = { hasDeletes: false, repeatsCalls: false, count: () => 1000, wit
 interface World {
   /** Whether faults of links and disks meet anything. */
   isBusy: boolean;
-  edition?: 1 | 2;
+  /** False as for a service of an application. */
+  hasClients?: boolean;
   /** Whether no write succeeds while syncs are slow. */
   isOverloaded?: boolean;
 }
 
 /** Every 400 ms, the next node enters a new epoch, and then leads and takes the writes. */
-function play(name: string, { isBusy, edition = 2, isOverloaded = false }: World) {
+function play(name: string, { isBusy, hasClients = true, isOverloaded = false }: World) {
   const epoch = () => Math.floor(run.nowMs / TERM_MS);
   // The others follow the leader a moment later.
   const epochOf = (node: string) => (node === leader() ? epoch() : Math.floor((run.nowMs - 20) / TERM_MS));
@@ -34,15 +35,14 @@ function play(name: string, { isBusy, edition = 2, isOverloaded = false }: World
   };
   const run: ScriptedRun = new ScriptedRun({
     faults: ['partition-isolate', 'kill', 'pause', 'power-cut'],
-    plan: { edition },
     system: { durable: true, faults: { vacuum: { description: 'x', purpose: 'compaction', begin: { method: 'POST', path: '/vacuum' } } } },
     aims: {
-      hasFailovers: true,
+      groups: ['failover'],
       only: { name, isRequired: false },
       scenarioFaults: ['delay', 'hold', 'kill-all', 'power-cut-all', 'slow-disk', 'vacuum'],
     },
     activity: { acknowledgedAtMs, writes },
-    view: { leaders: () => [leader()], epochOf, ...(edition === 2 && { clients }) },
+    view: { leaders: () => [leader()], epochOf, ...(hasClients && { clients }) },
     react,
   });
   const { scenario } = registry.find((each) => each.scenario.name === name) ?? expect.fail(name);
@@ -77,7 +77,7 @@ it('ends the slow syncs of unsynced-ack soon if they overload the system, and na
   expect(result).toMatchObject({ state: 'tested', situation: { isSeen: false, lack: 'no write was acknowledged while syncs were slow' } });
   expect(durationMs).toBeLessThan(15_000);
   expect(play('unsynced-ack', { isBusy: true }).result).toMatchObject({ situation: { isSeen: true } });
-  expect(play('unsynced-ack', { isBusy: true, isOverloaded: true, edition: 1 }).result?.state).toBe('not-triggered');
+  expect(play('unsynced-ack', { isBusy: true, isOverloaded: true, hasClients: false }).result?.state).toBe('not-triggered');
 });
 
 it('names the situation of candidate-restarts if no candidate is ever ahead of the others', () => {
@@ -92,8 +92,8 @@ it('names the situation of interrupted-compaction if the task never succeeds aga
   expect(openGoals(goals)).toEqual([]);
 });
 
-it('looks for no situation in edition 1', () => {
-  const { result, goals } = play('split-vote', { isBusy: false, edition: 1 });
+it('looks for no situation without clients to watch', () => {
+  const { result, goals } = play('split-vote', { isBusy: false, hasClients: false });
   expect(result).toMatchObject({ state: 'tested' });
   expect(result).not.toHaveProperty('situation');
   expect(describeUntested(goals)).toBeUndefined();

@@ -1,7 +1,7 @@
 /**
  * Follows whether the situation of a scenario arises. The evidence is what every system shows: answers to clients, statuses, messages on
- * links, and delayed syncs. From edition 2 on, a step ends at its evidence. In edition 1, and for a service of an application, it ends
- * after a share of the failover time, and nothing is looked for.
+ * links, and delayed syncs. A step ends at its evidence. A service of an application has no clients of its own to watch, so there a step
+ * ends after a share of the failover time, and nothing is looked for.
  */
 import type {
   FullScenarioContext,
@@ -19,7 +19,7 @@ export type Evidence = () => string | undefined;
 type Nodes = readonly NodeId[];
 
 interface WaitOptions {
-  /** The rest of edition 1, between two shares of the shortest failover. Default: none. */
+  /** The rest if the situation is not sought, between two shares of the shortest failover. Default: none. */
   readonly orRest?: readonly [least: number, most: number];
   /** Default: twice the longest failover. */
   readonly withinMs?: number;
@@ -32,7 +32,7 @@ const MISSED_WRITES = 30;
 const IN_FLIGHT_WRITES = 2;
 
 export class Situation {
-  /** False in edition 1. */
+  /** False for a service of an application. */
   readonly isSought: boolean;
   readonly #context: FullScenarioContext;
   readonly #cluster: ScenarioCluster | undefined;

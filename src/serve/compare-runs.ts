@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { isJsonObject, type Json, type JsonObject, sameJson } from '../core/index.ts';
+import { migratePlan } from '../formats/index.ts';
 import { runFiles } from '../store/index.ts';
 import { type Latency, readJson, readVerdict, type ShownFinding, type ShownVerdict } from './runs/read-run.ts';
 import type { ListedRun } from './runs/run-index.ts';
@@ -67,7 +68,7 @@ function readIntactVerdict({ dir }: ListedRun): ShownVerdict | undefined {
 
 /** Undefined if the plan cannot be read. */
 function readPlanJson({ dir }: ListedRun): JsonObject | undefined {
-  const { value } = readJson(join(dir, runFiles.plan));
+  const value = migratePlan(readJson(join(dir, runFiles.plan)).value);
   return isJsonObject(value) ? (value satisfies Json) : undefined;
 }
 

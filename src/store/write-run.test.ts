@@ -8,7 +8,7 @@ import { FaultlineError, type HistoryEvent, type Plan } from '../core/index.ts';
 import { createRun, listRuns, type RunWriter } from './index.ts';
 
 const startedAt = new Date('2026-11-21T06:37:25.123Z');
-const plan = { format: 1, name: 'smoke', seed: 42 } as Plan;
+const plan = { format: 2, name: 'smoke', seed: 42 } as Plan;
 const event: HistoryEvent = { index: 0, time: 5, process: 3, type: 'invoke', f: 'get', key: 'k', value: null };
 
 let root: string;

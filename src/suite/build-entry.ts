@@ -52,7 +52,7 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
     checkName('checker', name, known.checkers, [...pathOf('checkers'), i], problems);
   return {
     name: expanded.name,
-    ...defined({ description: entry.description, edition: entry.edition, world: entry.world }),
+    ...defined({ description: entry.description, world: entry.world }),
     system,
     workload: buildWorkload(expanded, known, problems, moduleOf(system, known)?.defaultWorkload),
     load: buildLoad(expanded, problems),

@@ -87,7 +87,7 @@ interface Merged extends ExpandedEntry {
 }
 
 export function merge(file: SuiteFile, entry: FileEntry, path: Path, name: string): Merged {
-  const top = defined({ edition: file.edition, world: file.world });
+  const top = defined({ world: file.world });
   const { matrix = {}, name: _name, ...merged } = { ...top, ...file.defaults, ...entry };
   const pathOf = (key: keyof FileEntry): Path => {
     if (Object.hasOwn(entry, key)) return [...path, key];

@@ -68,8 +68,20 @@ export function parseSuite(text: string, file: string, known: KnownNames): Suite
   const plans = buildPlans(suite, file, found);
   throwProblems(placeProblems(found, 'suite', document.placeOf));
   const { name, description } = suite;
-  const warnings = document.warnings.map(({ place, message }) => `${formatLocation(place)}: ${message}`);
+  const placed = [...document.warnings, ...placeProblems(editionWarnings(suite), 'suite', document.placeOf)];
+  const warnings = placed.map(({ place, message }) => `${formatLocation(place)}: ${message}`);
   return { file, name, ...defined({ description, plans }), entries: built, ...(warnings.length === 0 ? {} : { warnings }) };
+}
+
+/** The key selects nothing. Only a user who asks for 1 gets other runs than expected, and is told so once. */
+function editionWarnings({ edition, defaults, entries = [] }: SuiteFile): Problem[] {
+  const paths = [
+    ...(edition === 1 ? [['edition']] : []),
+    ...(defaults?.edition === 1 ? [['defaults', 'edition']] : []),
+    ...entries.flatMap((entry, i) => (entry.edition === 1 ? [['entries', i, 'edition']] : [])),
+  ];
+  const message = '1 selects nothing: every run has the same defaults. Remove the key';
+  return paths.slice(0, 1).map((path) => ({ code: 'ignored-key', path, message }));
 }
 
 /** The mistakes in faults of a suite that was loaded, as one error at the first place. `entry` is the zero-based index of the entry. */

@@ -40,7 +40,7 @@ const faults: readonly FaultStep[] = [
 ];
 
 const plan: Plan = {
-  format: 1,
+  format: 2,
   build: '0.1.0+abc',
   name: 'smoke',
   seed: 9007199254740991,
@@ -106,9 +106,9 @@ describe('parsePlan', () => {
   });
 
   it('reports an unknown format instead of other mistakes', () => {
-    expect(refusal(change('"format": 1', '"format": 2'))).toContain('plan-unknown-format 254 plan.json:2:13 format: expected 1, got 2');
+    expect(refusal(change('"format": 2', '"format": 3'))).toContain('plan-unknown-format 254 plan.json:2:13 format: expected 2, got 3');
     expect(refusal('{"format":"x","whatever":1}')).toContain('plan-unknown-format 254 plan.json:1:11');
-    expect(refusal(change('"format": 1', '"format": "1"'))).toContain('got "1": the format of a plan is a number');
+    expect(refusal(change('"format": 2', '"format": "1"'))).toContain('got "1": the format of a plan is a number');
   });
 
   it('refuses an unknown key with its position and the key that was probably meant', () => {

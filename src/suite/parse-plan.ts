@@ -7,7 +7,6 @@ import {
   consistencyLevels,
   deliveries,
   didYouMean,
-  editions,
   type FaultlineError,
   type FaultSpec,
   type FaultStep,
@@ -32,10 +31,12 @@ import {
   type SimulationPlan,
   type StepTiming,
   scenarioGroupNames,
+  sequenceAskers,
   type Target,
   unansweredDequeues,
   worldNames,
 } from '../core/index.ts';
+import { migratePlan } from '../formats/index.ts';
 import { checkNames } from './check-steps.ts';
 import { nestingProblem } from './input-file.ts';
 import { problemsOf } from './issues.ts';
@@ -64,11 +65,11 @@ const PLAN_DEPTH_MAX = 256;
 const PLACED_CHARS_MAX = 1024 * 1024;
 
 /**
- * Reads the text of a `plan.json`. Throws with file, line and column if it is not a plan of this format. With `known`, which is needed for
+ * Reads the text of a `plan.json`. Throws with file, line and column if it is not a plan of any release. With `known`, which is needed for
  * a plan that will be run, it also throws for unknown names.
  */
 export function parsePlan(text: string, file: string, known?: KnownNames): Plan {
-  const value = parseJson(text, file);
+  const value = migratePlan(parseJson(text, file));
   const nesting = nestingProblem(value, PLAN_DEPTH_MAX);
   if (nesting !== undefined) throw combineProblems(placeProblems([nesting], 'plan', () => ({ file })));
   const parsed = hasUnknownFormat(value) ? undefined : withFaultsOfSystem(planSchema.safeParse(withoutFaultsOfSystem(value)), value);
@@ -230,6 +231,33 @@ const agenda = z.strictObject({
   ),
 });
 
+const faultChoice = {
+  agenda,
+  randomFaults: z.array(name),
+  durationMs: ms,
+  outagesMs: z.exactOptional(z.array(ms).min(1)),
+  scenarioFaults: z.exactOptional(z.array(name)),
+  allowsFullSpeed: z.exactOptional(z.literal(true)),
+  watchesFiles: z.exactOptional(z.literal(true)),
+  faultsWithPurpose: z.exactOptional(z.array(name)),
+  overtimeMs: ms,
+  added: z.array(name),
+  isMigrated: z.exactOptional(z.literal(true)),
+};
+
+const aims = z.discriminatedUnion('kind', [
+  z.strictObject({ kind: z.literal('rounds'), intervalMs: z.exactOptional(ms), ...faultChoice }),
+  z.strictObject({
+    kind: z.literal('sequence'),
+    turns: z.array(z.strictObject({ name, place: z.exactOptional(z.string()) })).min(1),
+    askedBy: z.enum(sequenceAskers),
+    drawnFrom: z.exactOptional(z.array(name)),
+    endsAtEvidence: z.exactOptional(z.literal(true)),
+    triedPoints: z.exactOptional(z.record(z.string(), z.array(z.string()))),
+    ...faultChoice,
+  }),
+]);
+
 const plan = z.strictObject({
   format: z.literal(planFormat),
   build: z.string(),
@@ -306,34 +334,10 @@ const plan = z.strictObject({
     majorityWaitMs: z.exactOptional(z.number().gt(0)),
     restartsHangsEarly: z.exactOptional(z.literal(true)),
   }),
-  edition: z.exactOptional(z.literal([0, ...editions])),
   faults: z.array(step),
   faultsDrawn: z.exactOptional(z.literal(true)),
   swarmKinds: z.exactOptional(z.array(name)),
-  aims: z.exactOptional(
-    z.strictObject({
-      randomFaults: z.array(name),
-      durationMs: ms,
-      intervalMs: z.exactOptional(ms),
-      hasFailovers: z.exactOptional(z.literal(true)),
-      outagesMs: z.exactOptional(z.array(ms).min(1)),
-      stallsMs: z.exactOptional(ms),
-      scenarioFaults: z.exactOptional(z.array(name)),
-      databaseScenarios: z.exactOptional(z.enum(['default', 'all'])),
-      allowsFullSpeed: z.exactOptional(z.literal(true)),
-      watchesFiles: z.exactOptional(z.literal(true)),
-      triedPoints: z.exactOptional(z.record(z.string(), z.array(z.string()))),
-      faultsWithPurpose: z.exactOptional(z.array(name)),
-      isChecked: z.exactOptional(z.literal(true)),
-      only: z.exactOptional(z.strictObject({ name, isRequired: z.boolean() })),
-      endsAtEvidence: z.exactOptional(z.literal(true)),
-      turns: z.exactOptional(z.array(z.strictObject({ name, place: z.exactOptional(z.string()) })).min(1)),
-      drawnFrom: z.exactOptional(z.array(name)),
-      overtimeMs: ms,
-      added: z.array(name),
-      agenda: z.exactOptional(agenda),
-    }),
-  ),
+  aims: z.exactOptional(aims),
   hasControls: z.exactOptional(z.literal(true)),
   isShrunk: z.exactOptional(z.literal(true)),
   hasGoals: z.exactOptional(z.literal(true)),
@@ -351,9 +355,11 @@ void planIsExact;
 void timingIsExact;
 
 /** Finds contradictions in a plan of the right shape: unknown node names, and bounds that exclude each other. */
-function checkPlan({ system, faults, core, simulation, load }: Plan): Problem[] {
+function checkPlan({ system, faults, aims, core, simulation, load }: Plan): Problem[] {
   const { nodes } = system;
+  const lacksTurns = aims?.kind === 'rounds' && aims.agenda.profile === 'alone';
   return [
+    ...(lacksTurns ? [badValue(['aims', 'agenda', 'profile'], 'expected a profile of rounds, got "alone", which needs a sequence')] : []),
     ...unknownNodes(Object.keys(system.variants), nodes, ['system', 'variants']),
     ...checkNames(faults, nodes, system.roles).map(({ step, path, ...rest }) => ({ ...rest, path: ['faults', step, ...path] })),
     ...(core === undefined ? [] : checkMajority(core, nodes)),

@@ -2,7 +2,6 @@ import * as z from 'zod';
 import {
   type CorePlan,
   consistencyLevels,
-  editions,
   getOrInsert,
   isJsonObject,
   type JsonObject,
@@ -117,11 +116,7 @@ function buildSuiteSchema(systemFaults: readonly string[]) {
   const entryShape = {
     name: z.exactOptional(planName.describe('Name of the entry; its runs are called SUITE-NAME')),
     description: z.exactOptional(z.string()),
-    edition: z.exactOptional(
-      z
-        .literal(editions, { error: `expected ${editions.join(' or ')}` })
-        .describe('The set of defaults. A newer one tests more; default 1, so that an existing suite keeps its runs'),
-    ),
+    edition: z.exactOptional(z.literal([1, 2], { error: 'expected 1 or 2' }).meta({ description: 'Selects nothing', deprecated: true })),
     world: z.exactOptional(
       z
         .literal(startedWorldNames)

@@ -1,6 +1,5 @@
 import type {
   ConsistencyLevel,
-  Edition,
   Expectation,
   FaultKind,
   FaultStep,
@@ -80,8 +79,6 @@ export interface SuiteEntry {
   readonly scenarios?: readonly string[];
   /** After that replacement: the zero-based index of the suite's entry that this one comes from. */
   readonly sourceIndex?: number;
-  /** Absent: 1. */
-  readonly edition?: Edition;
   /** Absent: the world of the campaign. */
   readonly world?: WorldName;
 }
@@ -182,9 +179,9 @@ export interface SuiteFile extends FileEntry {
 export interface FileEntry extends FileKnobs {
   readonly name?: string;
   readonly description?: string;
-  /** At the top, it applies to every entry that names none. */
+  /** Selects nothing. */
   readonly edition?: 1 | 2;
-  /** Likewise. Never `attached`, to which only `--attach` leads. */
+  /** At the top, it applies to every entry that names none. Never `attached`, to which only `--attach` leads. */
   readonly world?: WorldName;
   /** Lists of values for keys: one entry is created for each combination. */
   readonly matrix?: { readonly [K in keyof FileKnobs]: readonly Exclude<FileKnobs[K], undefined>[] };

@@ -39,8 +39,7 @@ describe('checkDefinition', () => {
       'commands: expected one name or several with a blank between them',
     ],
     ['an option that every command has', withCommand('stop', { run() {}, options: { '--nodes': '' } }), 'commands.stop.options: expected '],
-    ['a fault of an unknown edition', withFault({ purpose: 'snapshot', since: 3 }), 'faults.save.since: expected the edition 2, got 3'],
-    ['an edition for a fault of no scenario', withFault({ since: 2 }), 'faults.save.since: expected nothing, unless the purpose is'],
+    ['an unknown `since`', withFault({ purpose: 'snapshot', since: 3 }), 'faults.save.since: expected 2, got 3'],
     ['bugs without names', { ...least, variants: ['stale'] }, 'variants: expected a list of { name,'],
     ['plans without faults', { ...least, plans: { cut: { description: 'x' } } }, 'plans: '],
     [

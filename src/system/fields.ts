@@ -328,7 +328,12 @@ export const fieldGroups: Table = {
       complete: (variants: readonly { readonly name: string }[]) =>
         variants.map((variant) => ({ description: '', source: '', foundBy: [], ...variant })),
     },
-    drawSettings: { ...returning(jsonMap('a map of settings')), isUsedForPlans: true },
+    drawSettings: {
+      ...returning(jsonMap('a map of settings')),
+      isUsedForPlans: true,
+      // A module that tests its third argument would draw fewer settings without it.
+      complete: (drawSettings: NonNullable<System['drawSettings']>) => (draw, kept) => drawSettings(draw, kept, 2),
+    },
     commands: { schema: is.commands },
     test: { schema: is.test },
   },

@@ -233,20 +233,17 @@ export const fault: Schema = checked<Partial<Record<keyof ServiceFault, unknown>
       target: aName,
       liarsMax: aFunction,
       minNodes: aCount,
-      since: that('the edition 2', (value) => value === 2),
+      since: that('2', (value) => value === 2),
       about,
     },
   ),
-  ({ begin, end, purpose, rebuildWith, since }) => [
+  ({ begin, end, purpose, rebuildWith }) => [
     end !== undefined && isRestart(begin) && [['end'], 'nothing, because the end of the fault restarts the node by itself'],
     isRestart(end) && [['end'], '{ restartWith } only in begin'],
     end !== undefined && isControl(begin) !== isControl(end) && [[], '{ control } in both begin and end, or in neither'],
     purpose === 'membership' && end === undefined && [['end'], 'what makes the node a voter again, since the purpose is membership'],
     purpose !== undefined && isRestart(begin) && [['begin'], 'a request, a command or a function, since the fault has a purpose'],
     rebuildWith !== undefined && purpose !== 'membership' && [['rebuildWith'], "nothing, unless the fault has purpose: 'membership'"],
-    since !== undefined &&
-      purpose !== 'snapshot' &&
-      purpose !== 'membership' && [['since'], 'nothing, unless the purpose is snapshot or membership'],
     rebuildWith !== undefined && isControl(begin) && [['rebuildWith'], 'nothing, because { control } calls cluster.rebuild(node) itself'],
   ],
 );

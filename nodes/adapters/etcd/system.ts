@@ -137,13 +137,11 @@ export const etcd: System = defineSystem({
     'member-replacement': memberReplacement,
     'leadership-transfer': leadershipTransfer,
   },
-  drawSettings: (draw, _kept, edition = 1) => ({
+  drawSettings: (draw) => ({
     snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 100, 10]),
-    ...(edition >= 2 && {
-      compactionBatchLimit: draw('compactionBatchLimit', [0, 1]),
-      backendBatchLimit: draw('backendBatchLimit', [0, 1, 100]),
-      strictReconfigCheck: draw('strictReconfigCheck', [false, true]),
-    }),
+    compactionBatchLimit: draw('compactionBatchLimit', [0, 1]),
+    backendBatchLimit: draw('backendBatchLimit', [0, 1, 100]),
+    strictReconfigCheck: draw('strictReconfigCheck', [false, true]),
   }),
   defaultWorkload: 'kv',
   workloads: [lease],

@@ -54,12 +54,11 @@ export function launch({ host, dataFolder, config, args }: Configured<NodeLaunch
 }
 
 /** The oplog keeps its size: a member that falls off its end stays `RECOVERING` until an operator empties it. */
-export function drawSettings(draw: DrawSetting, _kept?: JsonObject, edition = 1): JsonObject {
-  const smallest = edition >= 2 ? [1] : [];
+export function drawSettings(draw: DrawSetting): JsonObject {
   return {
     checkpointSeconds: draw('checkpoint', [0, 1, 5]),
-    batchOperations: draw('batch', [0, 5, 50, ...smallest]),
-    cloneBatchDocuments: draw('clone-batch', [0, 2, ...smallest]),
+    batchOperations: draw('batch', [0, 5, 50, 1]),
+    cloneBatchDocuments: draw('clone-batch', [0, 2, 1]),
     oplogEntryOperations: draw('oplog-entry', [0, 1, 2]),
   };
 }

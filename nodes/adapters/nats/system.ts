@@ -61,8 +61,8 @@ export const nats: System = defineSystem({
     'leadership-transfer',
   ],
   // The thresholds for snapshots are constants of the server.
-  drawSettings: (draw, _kept, edition = 1) => ({
-    catchUpWindowBytes: draw('catchUpWindowBytes', [0, 16_384, 1_048_576, ...(edition >= 2 ? [1] : [])]),
+  drawSettings: (draw) => ({
+    catchUpWindowBytes: draw('catchUpWindowBytes', [0, 16_384, 1_048_576, 1]),
   }),
   workloads: [putList, getPut],
   plans: {

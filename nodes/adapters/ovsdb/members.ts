@@ -27,7 +27,6 @@ interface Server {
 export const memberReplacement: ServiceFault = {
   description: 'removes a node from the members, empties it, and lets it join again',
   purpose: 'membership',
-  since: 2,
   isolates: true,
   rebuilds: true,
   mayOverlap: true,

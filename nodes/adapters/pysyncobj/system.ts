@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { type DirectedPlan, type FaultStep, isJsonObject, type JsonObject, type Ms, type System } from '../../../src/core/index.ts';
+import { type DirectedPlan, type FaultStep, isJsonObject, type Ms, type System } from '../../../src/core/index.ts';
 import { defineSystem, error, httpClient, majority, ok, sameStatus } from '../../../src/system/index.ts';
 
 interface PySyncObjConfig {
@@ -78,8 +78,7 @@ export const pysyncobj: System = defineSystem({
   tolerates: (kind) => kind !== 'bit-rot',
   timing: () => ({ roundMs: 100, failoverMs: [400, 1400] }),
   otherWorkloads: ['register'],
-  drawSettings: (draw, _kept, edition = 1): JsonObject =>
-    edition >= 2 ? { compactionEntries: draw('compactionEntries', [0, 2, 50]), batchBytes: draw('batchBytes', [0, 64, 1024]) } : {},
+  drawSettings: (draw) => ({ compactionEntries: draw('compactionEntries', [0, 2, 50]), batchBytes: draw('batchBytes', [0, 64, 1024]) }),
   plans,
   client: httpClient({
     request: ({ f, key, value = null, readOnly = false }, _, { config }) => ({

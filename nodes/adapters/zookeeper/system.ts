@@ -83,9 +83,9 @@ export const zookeeper: System = defineSystem({
     'member-removal',
     'member-replacement',
   ],
-  drawSettings: (draw, _kept, edition = 1) => ({
+  drawSettings: (draw) => ({
     snapshotCount: draw('snapshot', [defaultConfig.snapshotCount, 1000, 200]),
-    ...(edition >= 2 && { syncBatchSize: draw('syncBatchSize', [0, 1]) }),
+    syncBatchSize: draw('syncBatchSize', [0, 1]),
   }),
   durable: true,
   plans,

@@ -42,7 +42,7 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const kept = realProcesses || own.isMovable ? unhurried(own, entry, seed, systems) : own;
   const { nemesis } = entry;
   if (nemesis.kind !== 'random') return resolvePlan(swarmPlan(entry, seed, 'swarm', kept, systems, world), systems);
-  const shares = seedSharesOf(entry, system, world);
+  const shares = seedSharesOf(system, world);
   const extent = isSeedOfAllScenarios(seed, shares) && { hasAllScenarios: true as const };
   if (fixedNodesOf(system) !== undefined)
     return resolvePlan(swarmPlan({ ...entry, nemesis: { ...nemesis, ...extent } }, seed, 'swarm', kept, systems, world), systems);
@@ -52,7 +52,7 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
   const config = drawSettings(system, entry, seed, kept.config);
   if (nemesis.only !== undefined)
     return resolvePlan(variedPlan({ ...entry, system: { ...entry.system, config } }, seed, kept, systems, world), systems);
-  const support = faultSupport(system, world, config, entry);
+  const support = faultSupport(system, world, config);
   const nodeCount = Math.max(drawDeepNodeCount(seed, system), leastNodes(kept.faults, support));
   const nodes = kept.nodes ? entry.system.nodes : nodeNames(nodeCount);
   const variants = variantsFor(entry.system.variants, entry.system.nodes, nodes);
@@ -73,7 +73,7 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
 /** Undefined unless the seed is for a scenario that needs a whole run, and the system can have it. */
 function longScenarioPlan(entry: SuiteEntry, seed: number, own: Kept, systems: Systems, world: WorldName): Plan | undefined {
   const { system } = resolveSystemAndWorkload(entry, systems);
-  const name = longScenarioOf(seed, seedSharesOf(entry, system, world));
+  const name = longScenarioOf(seed, seedSharesOf(system, world));
   if (name === undefined || entry.nemesis.kind !== 'random') return undefined;
   const kept = unhurried(own, entry, seed, systems, 'unusual');
   const config = drawSettings(system, entry, seed, kept.config, 'unusual');
@@ -84,7 +84,7 @@ function longScenarioPlan(entry: SuiteEntry, seed: number, own: Kept, systems: S
 /** Undefined if the run would have few of the scenarios. Like a seed of a swarm, such a run leaves its open goals to the others. */
 function withoutLoadExtension(plan: Plan): Plan | undefined {
   const { aims } = plan;
-  if (aims?.agenda === undefined) return undefined;
+  if (aims === undefined) return undefined;
   const hasMany = aims.agenda.groups.includes('failover') || hasAllScenarios(aims.agenda);
   return hasMany ? { ...plan, aims: { ...aims, overtimeMs: 0 } } : undefined;
 }

@@ -2,7 +2,6 @@
 
 import {
   type DrawSetting,
-  editionOf,
   type JsonObject,
   type Ms,
   type NodeId,
@@ -39,7 +38,7 @@ export function drawSettings(
     const unusual = among === 'all' ? [] : values.filter((value) => !sameJson(value, values[0] ?? null));
     return drawFromTable(seed, name, unusual.length === 0 ? values : unusual);
   };
-  const drawn = system.catalog.drawSettings?.(draw, kept, editionOf(entry));
+  const drawn = system.catalog.drawSettings?.(draw, kept);
   return { ...system.config, ...entry.system.config, ...drawn, ...kept };
 }
 

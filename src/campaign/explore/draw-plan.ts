@@ -5,7 +5,7 @@
  * seed are drawn. No draw depends on the planted bug.
  */
 
-import { lateCopiesMsOf, type Plan, type RunFigures, type Systems, type WorldName } from '../../core/index.ts';
+import { lateCopiesMsOf, type Plan, type RunFigures, type Systems, sequenceOf, type WorldName } from '../../core/index.ts';
 import { builtInSystems, type Expansion, resolvePlan } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawDeepPlan } from './deep.ts';
@@ -37,7 +37,7 @@ export function strategyOfSeed(strategies: SeedStrategies, seed: number): Explor
 
 /** What a seed has drawn beyond the entry, for whose own settings the limits of a gate are written. */
 export function variationOf(plan: Plan, entry: SuiteEntry): NonNullable<RunFigures['varied']> {
-  const hasOtherLoad = plan.aims?.drawnFrom !== undefined || (plan.swarmKinds !== undefined && leavesLoadOpen(entry));
+  const hasOtherLoad = sequenceOf(plan)?.askedBy === 'search' || (plan.swarmKinds !== undefined && leavesLoadOpen(entry));
   return { hasOtherLoad, lateCopiesMs: lateCopiesMsOf(plan) };
 }
 

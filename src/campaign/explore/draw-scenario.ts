@@ -1,7 +1,17 @@
 /** Narrows a plan with all scenarios to a short run of one of them. Successive seeds take the scenarios in turn. */
 
 import { registrationOf } from '../../agenda/index.ts';
-import { type Agenda, type DynamicFaultsPlan, drawOrder, type Ms, type Plan, type ResolvedSystem, timingOf } from '../../core/index.ts';
+import {
+  type Agenda,
+  type DynamicFaultsPlan,
+  drawOrder,
+  type Ms,
+  type Plan,
+  type ResolvedSystem,
+  type SequencePlan,
+  sequenceOf,
+  timingOf,
+} from '../../core/index.ts';
 import { skippedPhases, withMajorityPhase, withOnlyScenario, workloadNamed } from '../../run/index.ts';
 import type { Kept } from './kept.ts';
 import { singleScenarioNumber } from './seed-shares.ts';
@@ -19,7 +29,7 @@ const COSTLY_ROUNDS = 4;
 /** Undefined if the system can have none of the scenarios. Like a seed of a swarm, the run leaves its open goals to the others. */
 export function withDrawnScenario(plan: Plan, system: ResolvedSystem, kept: Kept): Plan | undefined {
   const { aims, seed, load, phases } = plan;
-  if (aims?.agenda === undefined) return undefined;
+  if (aims === undefined) return undefined;
   const drawnFrom = candidatesOf(aims.agenda);
   for (const name of orderOfSeed(drawnFrom, seed)) {
     const alone = narrowedTo(name, { ...plan, aims }, system);
@@ -28,7 +38,7 @@ export function withDrawnScenario(plan: Plan, system: ResolvedSystem, kept: Kept
       ...alone,
       load: { ...load, ratePerSecond: kept.load.ratePerSecond ?? Math.min(load.ratePerSecond || RATE_MAX, RATE_MAX) },
       phases: { ...alone.phases, safetyMs: kept.phases.safetyMs ?? Math.min(phases.safetyMs, timeLimitMsOf(name, plan, system)) },
-      aims: { ...alone.aims, drawnFrom, overtimeMs: 0 },
+      aims: { ...alone.aims, askedBy: 'search', drawnFrom, overtimeMs: 0 },
     };
   }
   return undefined;
@@ -37,20 +47,21 @@ export function withDrawnScenario(plan: Plan, system: ResolvedSystem, kept: Kept
 /** The same for a scenario that needs a whole run. Undefined also if the entry leaves it out for another reason. */
 export function withLongScenario(plan: Plan, name: string, system: ResolvedSystem): Plan | undefined {
   const { aims } = plan;
-  const item = aims?.agenda?.items.find(({ scenario }) => scenario === name);
+  const item = aims?.agenda.items.find(({ scenario }) => scenario === name);
   const isDue = item?.state === 'left-out' && item.reasons.every((reason) => reason === 'needs-own-run');
   const alone = aims !== undefined && isDue ? narrowedTo(name, { ...plan, aims }, system) : undefined;
   if (alone === undefined) return undefined;
   const safetyMs = registrationOf(name)?.ownSeedMs ?? alone.phases.safetyMs;
-  return { ...alone, phases: { ...alone.phases, safetyMs }, aims: { ...alone.aims, drawnFrom: [name], overtimeMs: 0 } };
+  return { ...alone, phases: { ...alone.phases, safetyMs }, aims: { ...alone.aims, askedBy: 'search', drawnFrom: [name], overtimeMs: 0 } };
 }
 
 type PlanWithDynamicFaults = Plan & { readonly aims: DynamicFaultsPlan };
+type PlanOfSequence = Plan & { readonly aims: SequencePlan };
 
 /** Undefined if the scenario is known to be skipped. */
-function narrowedTo(name: string, plan: PlanWithDynamicFaults, system: ResolvedSystem): PlanWithDynamicFaults | undefined {
+function narrowedTo(name: string, plan: PlanWithDynamicFaults, system: ResolvedSystem): PlanOfSequence | undefined {
   const alone = withMajorityPhase(withOnlyScenario(plan, { name, isRequired: false }, system), system);
-  const { aims } = alone;
+  const aims = sequenceOf(alone);
   const workload = workloadNamed(plan.workload.name, system);
   return aims === undefined || skippedPhases({ plan: alone, system, workload }) !== undefined ? undefined : { ...alone, aims };
 }

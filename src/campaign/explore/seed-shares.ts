@@ -1,7 +1,6 @@
 /** Which seeds of a search have scenarios. The shares are fixed, so the run of a seed never depends on the results of others. */
 
-import { fixedNodesOf, hasDefault, type ResolvedSystem, type WorldName, worldNamed } from '../../core/index.ts';
-import type { SuiteEntry } from '../../suite/index.ts';
+import { fixedNodesOf, type ResolvedSystem, type WorldName, worldNamed } from '../../core/index.ts';
 
 /**
  * - `real`: a cluster takes seconds to start, so most runs have many scenarios in a row.
@@ -30,10 +29,10 @@ const LONG_CYCLE: readonly { readonly remainder: number; readonly scenario?: str
 const FOLLOW_UP_CYCLES = 100_000;
 
 /** An application has no cluster to vary, and most of its scenarios need the links that a whole run has seen. */
-export function seedSharesOf(entry: SuiteEntry, system: ResolvedSystem, world: WorldName): SeedShares {
+export function seedSharesOf(system: ResolvedSystem, world: WorldName): SeedShares {
   const isCluster = fixedNodesOf(system) === undefined;
-  if (worldNamed(world).realProcesses) return isCluster && hasDefault(entry, 'long-scenario-seeds') ? 'real-with-long' : 'real';
-  return isCluster && hasDefault(entry, 'single-scenario-seeds') ? 'single-scenarios' : 'whole-runs';
+  if (worldNamed(world).realProcesses) return isCluster ? 'real-with-long' : 'real';
+  return isCluster ? 'single-scenarios' : 'whole-runs';
 }
 
 /** The scenario that fills the run of this seed. If the system cannot have it, a search skips the seed, whose plan is then that of `real`. */

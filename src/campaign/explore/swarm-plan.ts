@@ -8,6 +8,7 @@ import {
   keySharing,
   type LoadPlan,
   maxNodesOf,
+  onlyCoverage,
   type Plan,
   type ResolvedSystem,
   type Systems,
@@ -58,7 +59,7 @@ export function swarmPlan(
     ...(worldNamed(world).virtualTime ? boundsOf(timing, plan.load) : { coreMs: localMajorityPhaseMs(timing) }),
     ...kept.phases,
   };
-  const support = faultSupport(system, kept.isMovable ? 'local' : world, config, entry);
+  const support = faultSupport(system, kept.isMovable ? 'local' : world, config);
   const isDrawn = entry.nemesis.kind === 'random';
   const possible = isDrawn ? possibleRandomFaults(kept.faults.only, support) : [];
   const request: SwarmRequest = {
@@ -115,7 +116,8 @@ function dynamicFaultsForModule({ catalog: { scenarios = [] } }: ResolvedSystem,
   const usedKinds = scenarios.flatMap(({ uses }) => uses);
   const fitting = possible.filter(([, { minNodes }]) => minNodes <= nodes.length);
   const used = fitting.filter(([name, fault]) => usedKinds.includes(fault.draw(seed, name, nodes, false).kind));
-  return { randomFaults: used.map(([name]) => name), durationMs: timing.failoverMs[1], overtimeMs: 0, added: [] };
+  const randomFaults = used.map(([name]) => name);
+  return { kind: 'rounds', agenda: onlyCoverage, randomFaults, durationMs: timing.failoverMs[1], overtimeMs: 0, added: [] };
 }
 
 /** The entry with its settings drawn. A schedule written by hand keeps the cluster and the duration that it was written for. */
@@ -127,7 +129,7 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
     : nodeNames(
         Math.max(
           Math.min(drawNodeCount(seed), worldNamed(world).randomNodesMax, maxNodesOf(system)),
-          leastNodes(kept.faults, faultSupport(system, world, {}, entry)),
+          leastNodes(kept.faults, faultSupport(system, world, {})),
         ),
       );
   const config = drawSettings(system, entry, seed, kept.config);
@@ -137,7 +139,7 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
   return {
     ...entry,
     system: { ...entry.system, nodes, variants: variantsFor(entry.system.variants, entry.system.nodes, nodes), config },
-    workload: { ...drawWorkload(seed, workload, kept.workload), ...keySharing(workload, kept.workload, entry) },
+    workload: { ...drawWorkload(seed, workload, kept.workload), ...keySharing(workload, kept.workload) },
     load: drawLoad(seed, timing, workload, { ...rateOf(entry, world), ...kept.load }),
     phases: byHand ? entry.phases : { ...entry.phases, safetyMs: kept.phases.safetyMs ?? drawTimeLimitMs(seed, timing) },
     // Random faults are drawn separately, for the new cluster.

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { type FaultStep, type HistoryEvent, isReadBack, type Plan } from '../../core/index.ts';
 import { extractClientScript } from '../../run/index.ts';
+import { aimsOf } from '../../run/test-support/aims.ts';
 import { runPlan, simulatedPlan } from '../../run/test-support/simulated.ts';
 import { withExactTimes, withReadBacks, withScript } from './plan-edits.ts';
 import { withoutIdleTime } from './real-reductions.ts';
@@ -47,7 +48,7 @@ it('restores the exact times of faults, and their order within one instant', () 
     event('fault-begin', 20_250, 'f2'),
     event('fault-end', 90_000, 'f2'),
   ];
-  const aims = { randomFaults: [], durationMs: 10, overtimeMs: 0, added: ['f1', 'f2'] };
+  const aims = aimsOf({ durationMs: 10, added: ['f1', 'f2'] });
   const plan = { ...simulatedPlan, aims, faults: [pause('f1', 10, 10), pause('f2', 20, 10)] };
   expect(withExactTimes(plan, history).faults).toEqual([pause('f1', 10.25, 10), pause('f2', 20.251, 9.999)]);
 });

@@ -8,7 +8,6 @@ import {
   type JsonObject,
   type Ms,
   type NodeId,
-  newestEdition,
   type Plan,
   type ResolvedSystem,
   type ScriptedOperation,
@@ -212,16 +211,12 @@ function moved(step: FaultStep, ms: Ms): FaultStep {
 export function drawnSettings({ catalog: { drawSettings } }: ResolvedSystem): JsonObject[] {
   if (drawSettings === undefined) return [];
   const choices: { name: string; at: number }[] = [];
-  const first = drawSettings(
-    (name, values) => {
-      for (const at of values.keys()) if (at > 0) choices.push({ name, at });
-      return valueAt(values, 0);
-    },
-    {},
-    newestEdition,
-  );
+  const first = drawSettings((name, values) => {
+    for (const at of values.keys()) if (at > 0) choices.push({ name, at });
+    return valueAt(values, 0);
+  }, {});
   const changes = choices.map((choice) => {
-    const other = drawSettings((name, values) => valueAt(values, name === choice.name ? choice.at : 0), {}, newestEdition);
+    const other = drawSettings((name, values) => valueAt(values, name === choice.name ? choice.at : 0), {});
     return Object.fromEntries(Object.entries(other).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(first[name])));
   });
   // A value that is listed several times, to be drawn more often, changes nothing.

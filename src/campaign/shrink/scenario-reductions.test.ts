@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Plan, ScenarioResult } from '../../core/index.ts';
+import { type Plan, type ScenarioResult, sequenceOf } from '../../core/index.ts';
 import { resolvePlan } from '../../run/index.ts';
+import { aimsOf } from '../../run/test-support/aims.ts';
 import { aFinding, searchFrom, smallPlan } from '../test-support/plans.ts';
 import { reduceScenarios } from './scenario-reductions.ts';
 
@@ -8,11 +9,11 @@ const names = ['deposed-leader', 'fresh-commit', 'lagging-candidate', 'split-vot
 const results = names.map((scenario, i): ScenarioResult => {
   return { scenario, state: 'tested', detail: '', spans: [{ fromMs: 1000 * i, toMs: 1000 * i + 999 }] };
 });
-const original: Plan = { ...smallPlan, aims: { randomFaults: ['kill'], durationMs: 100, overtimeMs: 1000, added: [] } };
+const original: Plan = { ...smallPlan, aims: aimsOf({ randomFaults: ['kill'], durationMs: 100, overtimeMs: 1000 }) };
 const finding = { ...aFinding, when: { fromMs: 4500, toMs: 4500 }, scenarios: [{ name: 'late-append' }] };
 
-function scenariosIn({ aims }: Plan): string[] | undefined {
-  return aims?.turns?.map(({ name }) => name);
+function scenariosIn(plan: Plan): string[] | undefined {
+  return sequenceOf(plan)?.turns.map(({ name }) => name);
 }
 
 async function reduce(needed: readonly string[], isLucky: (plan: Plan) => boolean = () => true): Promise<Plan> {
@@ -23,7 +24,7 @@ async function reduce(needed: readonly string[], isLucky: (plan: Plan) => boolea
 
 it('keeps the scenario of the finding alone, with a seed at which it fails', async () => {
   const plan = await reduce(['late-append'], ({ seed }) => seed === 9);
-  expect(plan).toMatchObject({ seed: 9, faults: [], aims: { only: { name: 'late-append' }, turns: [{ name: 'late-append' }] } });
+  expect(plan).toMatchObject({ seed: 9, faults: [], aims: { askedBy: 'shrink', turns: [{ name: 'late-append' }] } });
 });
 
 it('keeps an earlier scenario alone if that did the damage', async () => {

@@ -232,7 +232,7 @@ function phasesNamed(history: readonly HistoryEvent[], { events = [] }: Finding)
 
 function faultCount({ faults, core, aims }: Plan, history: readonly HistoryEvent[]): number {
   // A scenario that runs alone chooses its faults anew.
-  if (aims?.only !== undefined) return history.filter(({ process, f }) => process === 'nemesis' && f === 'fault-begin').length;
+  if (aims?.kind === 'sequence') return history.filter(({ process, f }) => process === 'nemesis' && f === 'fault-begin').length;
   return faults.length + (core === undefined ? 0 : core.stops.length + core.cuts.length);
 }
 

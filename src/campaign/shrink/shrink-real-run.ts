@@ -1,15 +1,17 @@
 /** Shrinks a run on real processes. Each trial is an ordinary run in the results folder, which is removed when it is no longer needed. */
 
 import { relative, resolve } from 'node:path';
-import { hasGroup } from '../../agenda/index.ts';
 import {
   defined,
   FaultlineError,
   type Finding,
+  hasGroup,
   leadingEpochName,
   type Plan,
   type ResolvedSystem,
   type RunVerdict,
+  type ScenarioRef,
+  sequenceOf,
   timingOf,
   withFixedFaults,
 } from '../../core/index.ts';
@@ -101,7 +103,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
       size: sizeOfCandidate(shown),
       fails: shown.fails,
       endsStep: true,
-      ...defined({ scenarios: shown.plan.aims?.turns, missedScenarios: missed?.aims?.turns }),
+      ...defined({ scenarios: keptScenariosOf(shown.plan), missedScenarios: missed && keptScenariosOf(missed) }),
     });
   };
   // The given run is the result if no smaller one fails.
@@ -132,7 +134,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   const isDependable = ofScenarios !== undefined && ofScenarios.fails.count > missesOf(ofScenarios);
   let best = alone ?? given;
   let end: SearchEnd = interrupted() ? 'interrupted' : 'scenarios';
-  if (!isDependable || (alone === undefined && stored.aims?.only === undefined)) {
+  if (!isDependable || (alone === undefined && stored.aims?.kind !== 'sequence')) {
     const ofSteps = await new RepeatedSearch(start, {
       ...common,
       timing: timingOf(system, fixed.system.config),
@@ -172,13 +174,18 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   };
 }
 
+function keptScenariosOf(plan: Plan): readonly ScenarioRef[] | undefined {
+  const sequence = sequenceOf(plan);
+  return sequence?.askedBy === 'shrink' ? sequence.turns : undefined;
+}
+
 /** The suspects alone, and then the last scenarios of a cluster together. */
 function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem, loadMaxMs: number): Plan[] {
   const earlier = hasGroup(plan, 'failover') ? sequenceUntilSuspect(evidence) : [];
   const alone = rankSuspects(evidence).slice(0, SUSPECTS_MAX);
   const together = earlier.length > 1 ? [earlier.slice(-TOGETHER_MAX)] : [];
   // A user who ran one scenario for longer may have needed that time.
-  const ownMs = plan.aims?.only === undefined || plan.isShrunk === true ? 0 : plan.phases.safetyMs;
+  const ownMs = plan.aims?.kind !== 'sequence' || plan.isShrunk === true ? 0 : plan.phases.safetyMs;
   return [...alone.map((ref) => [ref]), ...together]
     .flatMap((sequence) => withScenarioSequence(plan, sequence, system) ?? [])
     .map((usual) => withPhases(usual, { safetyMs: Math.min(Math.max(usual.phases.safetyMs, ownMs), loadMaxMs) }));

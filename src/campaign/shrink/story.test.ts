@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultStep, HistoryEvent, NodeObservation, Plan } from '../../core/index.ts';
+import { aimsOf } from '../../run/test-support/aims.ts';
 import { aFinding, historyOf, nemesis, phase, put, smallPlan } from '../test-support/plans.ts';
 import { measurePlanSize, sizeOfTrial } from './search.ts';
 import { describeRun, describeShrink, describeSteps, electionsIn } from './story.ts';
@@ -160,7 +161,7 @@ it('a run of one scenario is told by the repeat of the finding, with the operati
     ]),
   );
   const { script: _script, ...load } = plan.load;
-  const aims = { randomFaults: [], durationMs: 1, overtimeMs: 0, added: [], only: { name: 'reboot', isRequired: true } };
+  const aims = aimsOf({ durationMs: 1, only: { name: 'reboot', isRequired: true } });
   const spans = startsMs.map((fromMs) => ({ fromMs, toMs: fromMs + 900 }));
   const steps = describeRun({
     plan: { ...plan, load, faults, aims },

@@ -69,7 +69,7 @@ export interface ToldRun extends Required<StoryContext> {
 /** If the operations are too many, as those of a drawn load always are, only those that the finding cites are told. */
 export function describeRun(run: ToldRun): string[] {
   const { plan, finding, scenarios } = run;
-  const told = plan.aims?.only === undefined ? run : repeatsOfFinding(run);
+  const told = plan.aims?.kind !== 'sequence' ? run : repeatsOfFinding(run);
   const whole = plan.load.script === undefined ? undefined : describeSteps(plan, told.history, told);
   if (whole !== undefined && whole.length <= LINES_MAX) return [...describeScenarios(scenarios), ...whole];
   return [...describeScenarios(scenarios), ...describeSteps(plan, withCitedOperations(told.history, finding), told)];

@@ -65,7 +65,7 @@ export function scenariosBehind(plan: Plan, { faults, scenarios = [] }: Pick<Run
   const left = faults.filter(({ id }) => faultStepOf(plan, id) !== undefined);
   const hasInjected = ({ fromMs, toMs, result }: Attempt): boolean =>
     left.some(({ scenario, beganAtMs = -1 }) => scenario === result.scenario && fromMs <= beganAtMs && beganAtMs <= toMs);
-  const attempts = listAttempts(scenarios).filter((attempt) => plan.aims?.only !== undefined || hasInjected(attempt));
+  const attempts = listAttempts(scenarios).filter((attempt) => plan.aims?.kind === 'sequence' || hasInjected(attempt));
   return [...new Set(attempts.map(({ result }) => result))];
 }
 

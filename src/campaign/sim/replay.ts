@@ -274,7 +274,7 @@ function findImpossible(plan: Plan, systems: Systems): Map<string, string> {
   const system = findSystem(systems, ref);
   // An unknown system is reported when the plan is resolved.
   if (system === undefined) return impossible;
-  const support = faultSupport(system, world, ref.config, plan);
+  const support = faultSupport(system, world, ref.config);
   for (const step of steps) {
     const unmet = unmetNeed(step, support);
     if (unmet !== undefined) impossible.set(step.id, unmet.why);

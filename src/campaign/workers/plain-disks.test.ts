@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Plan, RunVerdict } from '../../core/index.ts';
 import { whyPlainDisks } from './plain-disks.ts';
 
-const aims = { watchesFiles: true, only: { name: 'file-points', isRequired: false }, drawnFrom: ['file-points'] };
+const aims = { watchesFiles: true, kind: 'sequence', turns: [{ name: 'file-points' }], askedBy: 'search', drawnFrom: ['file-points'] };
 const scenarios = [
   {
     spans: [

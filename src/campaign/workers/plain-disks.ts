@@ -11,6 +11,7 @@ import {
   isKnown,
   type Plan,
   type RunVerdict,
+  soleScenarioOf,
 } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
 import { explainOutcome } from '../../report/index.ts';
@@ -47,8 +48,8 @@ function hasWrongAnswer({ results }: RunVerdict, plan: Plan): boolean {
 }
 
 /** No disk gives a system what the scenario of this run needs. */
-function lacksItsScenario({ scenarios = [] }: RunVerdict, { aims }: Plan): boolean {
-  const results = scenarios.filter(({ scenario }) => scenario === aims?.only?.name);
+function lacksItsScenario({ scenarios = [] }: RunVerdict, plan: Plan): boolean {
+  const results = scenarios.filter(({ scenario }) => scenario === soleScenarioOf(plan)?.name);
   return results.length > 0 && results.every(({ state }) => state === 'unavailable');
 }
 

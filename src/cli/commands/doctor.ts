@@ -10,7 +10,6 @@ import {
   faultKinds,
   fixedNodesOf,
   maxNodesOf,
-  newestEdition,
   orUndefined,
   type Systems,
   startedWorldNames,
@@ -137,7 +136,7 @@ function printSimulation(args: string, obstacle: string | undefined): void {
 }
 
 function showMachine(): void {
-  const capabilities = realCapabilities({ privateNamespaces: false }, { edition: newestEdition });
+  const capabilities = realCapabilities({ privateNamespaces: false });
   const checks: [string, true | string][] = [
     [`node ${process.versions.node}`, nodeIsNewEnough() || 'Node 20.19 or newer is needed'],
     [`platform ${process.platform}`, process.platform === 'linux' || 'some faults need Linux'],

@@ -4,8 +4,7 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { makeFolder } from '../../../test/support/resources.ts';
 import { adviceFor, agendaOf, registrationOf, scenariosOfAll } from '../../agenda/index.ts';
-import { writeBaseline } from '../../campaign/index.ts';
-import { type Agenda, type LeftOutItem, type Plan, selectedItem } from '../../core/index.ts';
+import { type Agenda, type LeftOutItem, selectedItem, soleScenarioOf } from '../../core/index.ts';
 import { type Expansion, faultSupport } from '../../run/index.ts';
 import { agendaSubjectOf } from '../../run/plan/scenarios.ts';
 import { causesFailovers } from '../../scenarios/index.ts';
@@ -33,13 +32,10 @@ const replicated = write('replicated.yaml', {
   services: { db: { use: 'etcd', replicas: 3 }, api: { ...api, needs: ['db'] } },
   actions,
 });
-const figures = { latencyMs: [], p99Ms: [], recoveryMs: [], okCount: [], availabilityDuringFaults: [], cpuOfOthers: [], cpuWaiting: [] };
-writeBaseline(join(folder.path, 'older.json'), { s: { world: 'local', ...figures } }, 'test');
 
 interface Suite {
   nemesis: { scenarios?: boolean | undefined; faults?: string[] | undefined; interval?: string | undefined };
   timeLimit?: string | undefined;
-  gate?: { baseline: string } | undefined;
 }
 
 interface Command {
@@ -65,7 +61,7 @@ async function expansionOf(command: Command, ...plans: string[]): Promise<Expans
 }
 
 function subjectOf({ plan, system, workload }: Expansion) {
-  return agendaSubjectOf(plan, system, workload, faultSupport(system, plan.world, plan.system.config, plan));
+  return agendaSubjectOf(plan, system, workload, faultSupport(system, plan.world, plan.system.config));
 }
 
 const agendaIn = (expansion: Expansion): Agenda => agendaOf(subjectOf(expansion));
@@ -91,8 +87,7 @@ function following(advice: string, { system, suite, flags }: Command): Command[]
       interval: says('remove `nemesis.interval`') ? undefined : suite.nemesis.interval,
     },
   };
-  const updateBaseline = says('--update-baseline') || undefined;
-  return [...commands, { system, suite: changed, flags: { ...flags, updateBaseline, timeLimit: timeLimit ?? flags.timeLimit } }];
+  return [...commands, { system, suite: changed, flags: { ...flags, timeLimit: timeLimit ?? flags.timeLimit } }];
 }
 
 const maybe = <T>(...values: T[]) => fc.constantFrom<T | undefined>(undefined, ...values);
@@ -100,7 +95,6 @@ const suites = fc
   .record({
     nemesis: fc.record({ scenarios: maybe(true), faults: maybe(['kill'], ['kill', 'pause']), interval: maybe('3s') }),
     timeLimit: maybe('5s', '15s'),
-    gate: maybe({ baseline: 'older.json' }),
   })
   .filter(({ nemesis }) => (nemesis.scenarios ?? nemesis.faults) !== undefined);
 const commands: fc.Arbitrary<Command> = fc.record({
@@ -108,7 +102,7 @@ const commands: fc.Arbitrary<Command> = fc.record({
   suite: fc.option(suites, { nil: undefined }),
   flags: fc.oneof(
     { weight: 3, arbitrary: fc.constant({}) },
-    fc.constantFrom<Command['flags']>({ nemesis: 'kill' }, { nemesis: 'none' }, { timeLimit: '4s' }, { explore: 'swarm' }, { edition: 1 }),
+    fc.constantFrom<Command['flags']>({ nemesis: 'kill' }, { nemesis: 'none' }, { timeLimit: '4s' }, { explore: 'swarm' }),
   ),
 });
 
@@ -118,8 +112,8 @@ it('selects each suitable scenario, or names it with advice that selects it', as
     const { plan, system } = expansion;
     const agenda = agendaIn(expansion);
     const failsOver = subjectOf(expansion).clusters.length > 0;
-    const ofEdition = scenariosOfAll(system, plan.system.nodes, plan.edition === 2 ? 2 : 1);
-    const suitable = ofEdition.filter((name) => failsOver || !causesFailovers(registrationOf(name)));
+    const all = scenariosOfAll(system, plan.system.nodes);
+    const suitable = all.filter((name) => failsOver || !causesFailovers(registrationOf(name)));
     expect(agenda.items.map(({ scenario }) => scenario)).toEqual(expect.arrayContaining(suitable));
 
     const leftOut = agenda.items.filter((item): item is LeftOutItem => item.state === 'left-out');
@@ -136,18 +130,6 @@ it('selects each suitable scenario, or names it with advice that selects it', as
     }
   };
   await fc.assert(fc.asyncProperty(commands, check), { numRuns: 60 });
-});
-
-it('lists a scenario of edition 2 only in that edition', async () => {
-  const namesIn = async (flags: Command['flags']) =>
-    agendaIn(await expansionOf({ system: 'raft', suite: undefined, flags })).items.map(({ scenario }) => scenario);
-  const earlier = await namesIn({ edition: 1 });
-  expect((await namesIn({})).filter((name) => !earlier.includes(name))).toEqual([
-    'unsynced-leader',
-    'busy-snapshots',
-    'overlapping-tasks',
-    'file-points',
-  ]);
 });
 
 it.each<[string, Command, string, string]>([
@@ -175,45 +157,41 @@ it.each<[string, Command, string, string]>([
 
 describe('a stored plan', () => {
   const simulated = { system: 'raft', flags: { world: 'simulated' } } as const;
-  const withoutAgenda = (plan: Plan): Plan => JSON.parse(JSON.stringify(plan, (key, value) => (key === 'agenda' ? undefined : value)));
   const selectedIn = ({ items }: Agenda): string[] => items.filter(({ state }) => state === 'selected').map(({ scenario }) => scenario);
 
-  it.each([
-    ['with an agenda', (plan: Plan) => plan],
-    ['without one', withoutAgenda],
-  ])('%s gives each scenario the faults that it has from the command line', async (_, store) => {
-    const file = write('plan.json', store((await expansionOf(simulated)).plan));
+  it('gives each scenario the faults that it has from the command line', async () => {
+    const file = write('plan.json', (await expansionOf(simulated)).plan);
     const all = { ...simulated, flags: { ...simulated.flags, scenario: 'all' } };
     const direct = await expansionsOf(all);
     const stored = await expansionsOf(all, file);
-    expect(stored.map(({ plan }) => plan.aims?.only)).toEqual(direct.map(({ plan }) => plan.aims?.only));
+    expect(stored.map(({ plan }) => soleScenarioOf(plan))).toEqual(direct.map(({ plan }) => soleScenarioOf(plan)));
     for (const [i, { plan }] of direct.entries())
       expect(stored[i]?.plan.aims?.scenarioFaults).toEqual(expect.arrayContaining([...(plan.aims?.scenarioFaults ?? [])]));
-    expect(stored.find(({ plan }) => plan.aims?.only?.name === 'lagging-voter')?.plan.aims?.scenarioFaults).toContain('slow-disk');
+    expect(stored.find(({ plan }) => soleScenarioOf(plan)?.name === 'lagging-voter')?.plan.aims?.scenarioFaults).toContain('slow-disk');
   });
 
-  it('selects the same scenarios without its agenda', async () => {
+  it('gives its run the agenda that was planned', async () => {
     const check = async (command: Command): Promise<void> => {
       const expansion = await expansionOf(command);
-      const stored = agendaIn(expansion);
-      const implied = agendaIn({ ...expansion, plan: withoutAgenda(expansion.plan) });
-      expect(selectedIn(implied)).toEqual(selectedIn(stored));
-      expect(implied).toMatchObject({ profile: stored.profile, groups: stored.groups, checksRecovery: stored.checksRecovery });
+      const planned = expansion.plan.aims?.agenda;
+      fc.pre(planned !== undefined && planned.items.length > 0);
+      expect(agendaIn(expansion)).toEqual(planned);
     };
     await fc.assert(fc.asyncProperty(commands, check), { numRuns: 60 });
   });
 
-  it('follows an edit that contradicts its agenda', async () => {
+  it('leaves out a scenario that it does not list, and says so', async () => {
     const expansion = await expansionOf(simulated);
     const edited = JSON.parse(JSON.stringify(expansion.plan));
-    edited.aims.databaseScenarios = 'all';
-    expect(selectedIn(agendaIn(expansion))).not.toContain('lagging-voter');
-    expect(selectedIn(agendaIn({ ...expansion, plan: edited }))).toContain('lagging-voter');
+    edited.aims.agenda.items = agendaIn(expansion).items.filter(({ scenario }) => scenario !== 'split-vote');
+    expect(selectedIn(agendaIn(expansion))).toContain('split-vote');
+    const { items } = agendaIn({ ...expansion, plan: edited });
+    expect(items).toContainEqual({ scenario: 'split-vote', state: 'left-out', reasons: ['older-plan'] });
   });
 });
 
 it('plans each scenario for an application with one node, which no partition can divide', async () => {
   const plans = (await expansionsOf({ system: lone, flags: { scenario: 'all' } })).map(({ plan }) => plan);
-  expect(plans.map(({ aims }) => aims?.only?.name)).toContain('dependency-stall');
+  expect(plans.map((plan) => soleScenarioOf(plan)?.name)).toContain('dependency-stall');
   expect(plans.flatMap(({ aims }) => aims?.scenarioFaults ?? [])).not.toContain('partition');
 });

@@ -65,7 +65,7 @@ export function withDefaultFaults(entry: SuiteEntry, flags: SubjectFlags, loadBu
 export function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: WorldName): SuiteEntry {
   const system = findSystem(systems, entry.system);
   if (entry.nemesis.kind !== 'random' || entry.open?.includes('faults') !== true || system === undefined) return entry;
-  const support = faultSupport(system, worldFor(system, world), { ...system.config, ...entry.system.config }, entry);
+  const support = faultSupport(system, worldFor(system, world), { ...system.config, ...entry.system.config });
   const { defaultFaults } = system.catalog;
   const possible = possibleRandomFaults(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
   const suitable = new Set(possible.map(([name]) => name).filter((name) => !isForScenarios(support.faults[name])));

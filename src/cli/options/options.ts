@@ -6,16 +6,14 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ExploreStrategy } from '../../campaign/index.ts';
 import {
   type ConsistencyLevel,
-  type Edition,
-  editions,
   type KeyLevel,
   loadKeys,
-  newestEdition,
   parseAnyLevel,
   type Shard,
   startedWorldNames,
   type WorldName,
 } from '../../core/index.ts';
+import { warn } from '../warnings.ts';
 import { addAlias, withDeprecatedValues } from './deprecated.ts';
 import { parseShard } from './shard.ts';
 
@@ -38,7 +36,6 @@ export interface SubjectFlags {
   readonly consistency?: ConsistencyLevel | KeyLevel;
   readonly nemesis?: string;
   readonly scenario?: string;
-  readonly edition?: Edition;
   readonly nodes?: number;
   readonly concurrency?: number;
   readonly rate?: number;
@@ -86,7 +83,6 @@ export const subjectOptions: readonly Option[] = [
     '--scenario <names>',
     'scenarios to run, each on a fresh cluster, separated by commas (faultline list scenarios), or all',
   ).argParser(joinRepeated),
-  new Option('--edition <n>', `set of defaults; default: that of the suite, or ${newestEdition} without one`).argParser(parseEdition),
   new Option('--nodes <n>', 'number of nodes').argParser(wholeNumber(1, MAX_NODES)),
   new Option('--concurrency <n>', 'number of concurrent clients').argParser(wholeNumber(1, loadKeys.concurrency.max)),
   new Option('--rate <n>', 'operations per second of all clients; 0: no limit').argParser(wholeNumber(0, MAX_RATE)),
@@ -104,10 +100,10 @@ export const subjectOptions: readonly Option[] = [
   ),
 ];
 
-function parseEdition(text: string): Edition {
-  const edition = editions.find((each) => `${each}` === text);
-  if (edition === undefined) throw new InvalidArgumentError(`Expected ${editions.join(' or ')}.`);
-  return edition;
+/** The option selects nothing. Only a user who asks for 1 gets other runs than expected. */
+function ignoreEdition(text: string): void {
+  if (text !== '1' && text !== '2') throw new InvalidArgumentError('Expected 1 or 2.');
+  if (text === '1') warn('--edition 1 selects nothing: every run has the same defaults. Remove the option');
 }
 
 function joinRepeated(list: string, earlier: string | undefined): string {
@@ -144,6 +140,7 @@ export function addCampaignOptions(command: Command, defaultSeeds: string, failu
   return addInGroups(command, [
     ...own,
     ...subjectOptions,
+    new Option('--edition <n>').hideHelp().argParser(ignoreEdition),
     new Option(
       '--seeds, --seed <range>',
       `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`,

@@ -35,6 +35,7 @@ import {
   messageOf,
   type Shard,
   type Systems,
+  soleScenarioOf,
   unroll,
   type WorldName,
   worldNamed,
@@ -60,7 +61,7 @@ import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options
 import { narrowedTo, narrowsToOne, onlyScenarioOf, selectionForScenarios, splitPlanByScenario } from './scenario-entries.ts';
 import { countShardRuns, rerunTemplate, SHARDS_MAX } from './shard.ts';
 import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans, withCurrentKnown } from './stored-plans.ts';
-import { hasScenarios, markOldBaselines, strategyOf } from './strategies.ts';
+import { hasScenarios, strategyOf } from './strategies.ts';
 import {
   chooseCampaignWorld,
   fixedBy,
@@ -87,8 +88,6 @@ export interface PlannedCampaign
   readonly newBaselines: readonly NewBaseline[];
   /** Of the entries that name none. */
   readonly world: WorldName;
-  /** The line with which a pass ends. */
-  readonly passHint?: string;
 }
 
 /** Random seeds are short, so that they are easy to type. */
@@ -117,8 +116,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   if (!subject.entries.some((entry) => onlyScenarioOf(entry) !== undefined)) requireRealJobs(flags, world);
   await enterWorld(world);
   const stored = await storedEntries(subject, flags);
-  const ofSuite = flags.updateBaseline === true ? subject.entries : markOldBaselines(subject.entries, subject.systems, flags, world);
-  const entries = [...stored, ...ofSuite.map((entry) => withVariables(entry, Object.keys(environment), world))];
+  const entries = [...stored, ...subject.entries.map((entry) => withVariables(entry, Object.keys(environment), world))];
   requireListableRuns(entries, flags, world);
   const definition = hashCampaignDefinition(entries, { kind: 'run', world, strategy: flags.explore });
   const isContinuing = flags.lastFailed === true;
@@ -169,7 +167,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
       varied: job.isVaried === true ? variationOf(expansion.plan, job.entry) : undefined,
     };
   };
-  const sharesOf = (entry: SuiteEntry): SeedShares => seedSharesOf(entry, systemOf(subject.systems, entry.system), entry.world ?? world);
+  const sharesOf = (entry: SuiteEntry): SeedShares => seedSharesOf(systemOf(subject.systems, entry.system), entry.world ?? world);
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
     ['--world', flags.world],
@@ -185,7 +183,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   return {
     command: `npx faultline run ${sameArguments(paths, flags, [...ofShards, drawn])}${stopOption(flags)}`,
     suite: subject.name,
-    ...defined({ file: subject.file, passHint: subject.passHint }),
+    ...defined({ file: subject.file }),
     runs: jobs.map(runOf),
     ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, flags, sharesOf, runOf) }),
     gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, worlds) }),
@@ -234,7 +232,7 @@ function* furtherRuns(
       const shares = sharesOf(entry);
       const deep: Job = { entry, seed: deepSeedOf(seed, round, shares), explore: 'deep', isVaried: shares === 'single-scenarios' };
       const run = runOf(goesDeeper ? deep : { entry, seed: seed + round });
-      const lacksItsScenario = goesDeeper && longScenarioOf(deep.seed, shares) !== run.expansion.plan.aims?.only?.name;
+      const lacksItsScenario = goesDeeper && longScenarioOf(deep.seed, shares) !== soleScenarioOf(run.expansion.plan)?.name;
       if (shares !== 'real-with-long') yield run;
       else if (!lacksItsScenario) yield withFollowUps(run, (later) => runOf({ ...deep, seed: later }), storedCommandOf);
     }
@@ -444,7 +442,7 @@ async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign>
       ? [{ expansion, reproduce: () => commandWith(undefined), scenarioBase: commandWith(undefined) }]
       : splitPlanByScenario(expansion, splitList(scenario), systems, limitMs).map((each) => ({
           expansion: each,
-          reproduce: () => commandWith(each.plan.aims?.only?.name),
+          reproduce: () => commandWith(soleScenarioOf(each.plan)?.name),
         }));
   const definition = hashCampaignDefinition([], scenario === undefined ? plan : { plan, scenario, ...defined({ limitMs }) });
   return {

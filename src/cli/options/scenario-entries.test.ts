@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeFolder } from '../../../test/support/resources.ts';
-import { planNameLengthMax } from '../../core/index.ts';
+import { planNameLengthMax, sequenceOf } from '../../core/index.ts';
 import { planSimulated, plansOf, writeEntries } from '../test-support/planning.ts';
 import type { RunFlags } from './options.ts';
 import { planCampaign } from './plan-runs.ts';
@@ -48,11 +48,10 @@ describe('--scenario', () => {
     [{ scenario: 'all,deposed-leader' }, undefined],
     [{ grep: 'broken-link' }, undefined],
     [{ timeLimit: '8s' }, undefined],
-    [{ edition: 1 }, undefined],
     [{ world: 'simulated' }, undefined],
   ])('with %j, gives `endsAtEvidence` the value %s', async (flags, expected) => {
     const { runs } = await planCampaign([], { ...flagsOfRun, scenario: 'all', grep: 'deposed-leader', ...flags }, {});
-    expect(runs.map(({ expansion }) => expansion.plan.aims?.endsAtEvidence)).toEqual([expected]);
+    expect(runs.map(({ expansion }) => sequenceOf(expansion.plan)?.endsAtEvidence)).toEqual([expected]);
   });
 
   it('keeps to --nemesis and --time-limit', async () => {

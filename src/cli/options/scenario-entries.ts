@@ -6,7 +6,6 @@ import { scenarioNamesOf, scenariosOfAll } from '../../agenda/index.ts';
 import type { ExploreStrategy } from '../../campaign/index.ts';
 import {
   badInput,
-  editionOf,
   fixedNodesOf,
   type Ms,
   planNameLengthMax,
@@ -97,16 +96,12 @@ export function splitByScenario(entries: readonly SuiteEntry[], systems: Systems
   });
 }
 
-function selectScenarios(
-  names: readonly string[],
-  entry: Pick<SuiteEntry, 'system' | 'edition'>,
-  system: ResolvedSystem,
-): ScenarioSelection[] {
+function selectScenarios(names: readonly string[], entry: Pick<SuiteEntry, 'system'>, system: ResolvedSystem): ScenarioSelection[] {
   for (const name of names) {
     const problem = describeUnknownScenario(name, scenarioNamesOf(system));
     if (problem !== undefined) throw badInput('unknown-scenario', `scenarios of ${system.name}: ${problem}`);
   }
-  const all = scenariosOfAll(system, entry.system.nodes, editionOf(entry));
+  const all = scenariosOfAll(system, entry.system.nodes);
   const selected = new Set(names.flatMap((name) => (name === 'all' ? all : name)));
   if (selected.size === 0) throw badInput('empty-selection', `nothing to run: no scenario applies to ${system.name}`);
   return [...selected].map((name) => ({ name, isRequired: names.includes(name) }));

@@ -1,7 +1,6 @@
-import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeFolder } from '../../../test/support/resources.ts';
-import { strategyOfSeed, writeBaseline } from '../../campaign/index.ts';
+import { strategyOfSeed } from '../../campaign/index.ts';
 import { plansOf, writeEntries } from '../test-support/planning.ts';
 import type { RunFlags } from './options.ts';
 import { simStrategiesOf } from './strategies.ts';
@@ -13,11 +12,6 @@ const suite = (entry: string) => writeEntries(folder.path, entry);
 const scenarios = 'nemesis: { faults: [partition, kill], scenarios: true }';
 const gate = 'gate: { baseline: baseline.json }';
 const slow = 'config: { electionTimeoutMs: [3000, 6000] }';
-
-function storeBaseline(version: { planVersion?: 2 }): void {
-  const figures = { latencyMs: [], p99Ms: [], recoveryMs: [], okCount: [], availabilityDuringFaults: [], cpuOfOthers: [], cpuWaiting: [] };
-  writeBaseline(join(folder.path, 'baseline.json'), { 's-1': { world: 'simulated', ...version, ...figures } }, 'test');
-}
 
 describe('run --world simulated', () => {
   const isSwarm = async (flags: Partial<RunFlags>, ...paths: string[]) =>
@@ -33,26 +27,15 @@ describe('run --world simulated', () => {
     expect(await isSwarm({}, suite('nemesis: { faults: [kill] }'))).toBe(true);
     expect(await isSwarm({ explore: 'swarm' })).toBe(true);
   });
-
-  it('keeps the swarm that a baseline has measured, until it is updated', async () => {
-    const file = suite(`${scenarios}, ${gate}`);
-    storeBaseline({});
-    expect(await isSwarm({}, file)).toBe(true);
-    expect(await isSwarm({ updateBaseline: true }, file)).toBe(false);
-    storeBaseline({ planVersion: 2 });
-    expect(await isSwarm({}, file)).toBe(false);
-  });
 });
 
 it.each<[Partial<RunFlags>, string | undefined, string]>([
   [{}, undefined, 'swarm deep swarm'],
-  [{ edition: 1 }, undefined, 'swarm swarm deep'],
-  [{ edition: 2 }, scenarios, 'random deep swarm'],
   [{ timeLimit: '4s' }, undefined, 'swarm swarm swarm'],
   [{ explore: 'swarm' }, undefined, 'swarm swarm swarm'],
   [{ nemesis: 'partition' }, undefined, 'swarm swarm swarm'],
   [{ scenario: 'figure-eight' }, undefined, 'random random random'],
-  [{}, scenarios, 'random swarm deep'],
+  [{}, scenarios, 'random deep swarm'],
   [{}, `${scenarios}, ${gate}`, 'random random random'],
   [{}, 'nemesis: { faults: [partition] }', 'swarm swarm swarm'],
 ])('sim --seeds 3..5 with %j and the entry %s uses %s', async (options, text, expected) => {
@@ -72,9 +55,7 @@ describe('the pace of drawn faults', () => {
     [2000, `${slow}, timeLimit: 8s, nemesis: { faults: [kill, pause] }`],
     [1000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause], duration: 1s }`],
     [4000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause], interval: 5s }`],
-    [2000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause] }, ${gate}`],
   ])('has faults of %i ms, and each kind, for %s', async (durationMs, entry) => {
-    storeBaseline({});
     const [plan] = await plansOf(flags, suite(entry));
     expect(plan?.aims?.durationMs).toBe(durationMs);
     expect(new Set(plan?.faults.map(({ kind }) => kind))).toEqual(new Set(['kill', 'pause']));

@@ -48,7 +48,6 @@ import {
 import {
   type FaultProblem,
   findSuite,
-  isShippedSuite,
   type KnownModule,
   type KnownNames,
   loadSuite,
@@ -67,9 +66,9 @@ import {
   suiteWorldError,
   systemsOfSuite,
 } from '../../suite/index.ts';
+import { warn } from '../warnings.ts';
 import { attachmentOf, surveyedAttachmentOf } from './attach.ts';
 import { defaultSuite, withCheckableWorkload, withDefaultFaults, withOpenDefaults, withSuitableFaults } from './default-suite.ts';
-import { editionHintOf, withEdition } from './editions.ts';
 import { findingNamesOf } from './finding-names.ts';
 import { type SubjectFlags, subjectOptions } from './options.ts';
 import { entriesForScenarios, requireScenarioOptions, requireScenarioStrategy, splitByScenario } from './scenario-entries.ts';
@@ -84,8 +83,6 @@ export interface Subject {
   readonly plans?: SuitePlans | undefined;
   /** Contains the systems of the entries. */
   readonly systems: Systems;
-  /** The line with which a pass ends. */
-  readonly passHint?: string;
 }
 
 /** Like `subjectWithPlans`, for the commands that run no stored plans. */
@@ -119,9 +116,8 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
           flags,
           entries.map((entry) => findSystem(systems, system ?? entry.system)),
         );
-  const isOurs = suite === undefined || isShippedSuite(suite);
   const changed = entries.map((written) => {
-    const entry = withEdition(chosen === undefined ? written : withoutWorld(written), flags, isOurs);
+    const entry = chosen === undefined ? written : withoutWorld(written);
     const found = findSystem(systems, system ?? entry.system);
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
@@ -141,12 +137,11 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
   if (scenarios !== undefined) requireScenarioStrategy(changed, systems, flags);
   if (suite !== undefined) requirePossibleWorlds(suite, changed, opened);
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
-  for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
+  for (const warning of new Set(warnings)) warn(`${suite ?? name}: ${warning}`);
   requireRealUpgrade(flags, world);
   const used = changed.map(({ system: { name, from } }) => from ?? name);
   requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used), used);
-  const passHint = isOurs ? undefined : editionHintOf(named.entries, flags);
-  return { name, ...defined({ file: suite, plans, passHint }), entries: splitByScenario(changed, systems, suite === undefined), systems };
+  return { name, ...defined({ file: suite, plans }), entries: splitByScenario(changed, systems, suite === undefined), systems };
 }
 
 function withoutWorld({ world: _, ...entry }: SuiteEntry): SuiteEntry {
@@ -287,7 +282,7 @@ function namedEntries(
     plans,
     warnings = [],
   } = loadSuite(file, knownNames(opened, [...systemsOfSuite(file), system.from ?? system.name]));
-  for (const warning of warnings) process.stderr.write(`faultline: ${warning}\n`);
+  for (const warning of warnings) warn(warning);
   if (bug === undefined) return { name, entries, plans };
   // With several entries, their names stay part of the new names, to identify their results.
   const named = (entry: SuiteEntry): string =>
@@ -434,7 +429,7 @@ function requirePossiblePlan(plan: Plan, text: string, file: string, systems: Sy
   const system = findSystem(systems, plan.system);
   if (system === undefined) return;
   const ofFaults = world === undefined || worldNamed(world).realProcesses ? plan.world : world;
-  const support = faultSupport(system, ofFaults, plan.system.config, plan);
+  const support = faultSupport(system, ofFaults, plan.system.config);
   const found = plan.faults.flatMap((step, fault) => {
     const unmet = unmetNeed(step, support);
     return unmet === undefined ? [] : [problemOf(unmet, fault)];

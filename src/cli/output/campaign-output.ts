@@ -10,12 +10,12 @@ import {
   toldCampaign,
 } from '../../campaign/index.ts';
 import { defined, type RunName, type RunSummary } from '../../core/index.ts';
-import { type CampaignDocument, labeled } from '../../report/index.ts';
+import { type CampaignDocument } from '../../report/index.ts';
 import { campaignPageOf, freeCampaignPage, runFiles } from '../../store/index.ts';
 import { type CampaignTexts, emitCampaign, openBrowser, type Reporter } from './reporters.ts';
 
-/** `file`: that of the suite. `passHint`: the line with which a pass ends. */
-type Identity = Omit<CampaignIdentity, 'planned' | 'startedAt'> & { readonly file?: string; readonly passHint?: string };
+/** `file`: that of the suite. */
+type Identity = Omit<CampaignIdentity, 'planned' | 'startedAt'> & { readonly file?: string };
 
 interface OutputFlags {
   readonly results: string;
@@ -46,17 +46,16 @@ export class CampaignOutput {
   async end(result: CampaignResult, hasPage: boolean, texts: (document: CampaignDocument) => CampaignTexts): Promise<number> {
     const closed = this.#close(result);
     const document = hasPage ? this.#withPage(closed, result) : closed;
-    const exitCode = emitCampaign(this.#reporters, document, withHint(texts(document), document));
+    const exitCode = emitCampaign(this.#reporters, document, texts(document));
     if (this.#flags.open === true) await openReport(document);
     return exitCode;
   }
 
   #close({ summary, left, leftBecause, reasons }: CampaignResult): CampaignDocument {
-    const { suite, gated, shard, file, passHint } = this.#identity;
+    const { suite, gated, shard, file } = this.#identity;
     const whole = { ...toldCampaign({ summary }).summary, ...defined({ shard: shard && `${shard.index}/${shard.count}` }) };
     const stored = this.#keeper?.close(whole, left(), leftBecause) ?? whole;
-    const hint = stored.outcome === 'pass' ? passHint : undefined;
-    return { summary: stored, suite, startedAt: this.startedAt, reasons, entries: gated, ...defined({ file, hint }) };
+    return { summary: stored, suite, startedAt: this.startedAt, reasons, entries: gated, ...defined({ file }) };
   }
 
   #withPage(document: CampaignDocument, { listed }: CampaignResult): CampaignDocument {
@@ -69,12 +68,6 @@ export class CampaignOutput {
     const { summary, page } = keepCampaignPage(shown, file);
     return { ...document, summary: { ...summary, runs }, ...defined({ page }) };
   }
-}
-
-function withHint(texts: CampaignTexts, { hint }: CampaignDocument): CampaignTexts {
-  if (hint === undefined) return texts;
-  const line = `${labeled('hint', [hint]).join('')}\n`;
-  return { summary: (texts.summary ?? '') + line, fileText: () => texts.fileText() + line };
 }
 
 /** Opens the result for `--open`: the page over several runs, or the report of a single run. */

@@ -1,9 +1,7 @@
 import { relative } from 'node:path';
-import { hasGroup } from '../../agenda/index.ts';
 import type { CampaignObserver, ExploreStrategy, LeftBehind } from '../../campaign/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
-import type { Ms, Plan } from '../../core/index.ts';
-import { askedScenarioOf, defined, worldNamed } from '../../core/index.ts';
+import { askedScenarioOf, defined, hasGroup, type Ms, type Plan, soleScenarioOf, worldNamed } from '../../core/index.ts';
 import {
   formatRunDetails,
   formatRunLine,
@@ -72,7 +70,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
     progress.clear();
     options.verdicts.write(escapeForLog(`${line}\n`));
   };
-  const hasOwnScenarios = plans.length === 1 && budgetMs === undefined && plans[0]?.aims?.only === undefined;
+  const hasOwnScenarios = plans.length === 1 && budgetMs === undefined && plans[0]?.aims?.kind !== 'sequence';
   const scenarioLines = hasOwnScenarios ? new ScenarioLines(printLine) : undefined;
   const findingLines = new FindingLines(progress.print, {
     needsName: ({ plan }) => isParallel || isQuiet(plan),
@@ -212,7 +210,8 @@ export function reportLeftOut(left: readonly LeftBehind[], reasons: readonly str
 /** The stops and cuts of the majority phase are reported like faults, so they are counted here too. */
 function faultCounts(plan: Plan): string {
   const { faults, aims, core, phases } = plan;
-  if (aims?.only !== undefined) return `scenario ${aims.only.name}`;
+  const sole = soleScenarioOf(plan);
+  if (sole !== undefined) return `scenario ${sole.name}`;
   if (hasGroup(plan, 'failover')) return 'failover scenarios';
   if (aims !== undefined && faults.length === 0) return 'faults aimed at its goals';
   const ofMajorityPhase = core === undefined || phases.coreMs === 0 ? 0 : core.stops.length + core.cuts.length;

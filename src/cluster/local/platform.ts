@@ -5,7 +5,6 @@ import {
   FaultlineError,
   faultKindOf,
   filePatternOf,
-  hasDefault,
   holdsOperation,
   isTraced,
   type Ms,
@@ -86,12 +85,11 @@ export function localCapabilities(platform: NodeJS.Platform = process.platform, 
 const IMAGES_WANTED = 'FAULTLINE_DISK=image replaces them';
 
 /** What real processes support on this machine. With namespaces of their own, FUSE disks take the place of images and `strace`. */
-export function realCapabilities({ privateNamespaces }: Pick<World, 'privateNamespaces'>, plan: Pick<Plan, 'edition'> = {}): Capabilities {
+export function realCapabilities({ privateNamespaces }: Pick<World, 'privateNamespaces'>): Capabilities {
   const local = localCapabilities();
-  if (!privateNamespaces && !hasDefault(plan, 'fuse-disks-in-local')) return local;
   if (!privateNamespaces) {
     const watchesFiles = () => (wantsImages() ? IMAGES_WANTED : canUsePrivateMounts());
-    return { ...local, separateDisks: canHaveImagesOrFuse, disksNeed: 'FUSE disks or root', watchesFiles };
+    return { ...local, separateDisks: canHaveImagesOrFuse, watchesFiles };
   }
   return {
     separateDisks: canMountFuse,
@@ -130,19 +128,19 @@ export function chooseDiskMethod(
   { privateNamespaces }: World,
   system: ResolvedSystem,
   kinds: readonly string[],
-  plan: Partial<Pick<Plan, 'faults' | 'edition' | 'aims'>> = {},
+  plan: Partial<Pick<Plan, 'faults' | 'aims'>> = {},
 ): DiskMethod {
   const { faults: steps = [], aims } = plan;
   if (aims?.watchesFiles === true || steps.some(holdsOperation)) return 'fuse';
   // In the world `local`, the nodes of a traced system may write events of that name.
-  const mayWatch = privateNamespaces || (hasDefault(plan, 'fuse-disks-in-local') && !isTraced(system));
+  const mayWatch = privateNamespaces || !isTraced(system);
   if (mayWatch && steps.some(({ when, until }) => filePatternOf(when) ?? filePatternOf(until))) return 'fuse';
   const needsDisk = (kind: string): boolean =>
     (kind === 'power-cut' && !notesDurable(system)) ||
     (privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true);
   if (!kinds.some(needsDisk)) return 'folder';
   if (privateNamespaces) return wantsImages() ? 'image' : 'fuse';
-  return hasDefault(plan, 'fuse-disks-in-local') && canMountImages() !== true ? 'fuse' : 'image';
+  return canMountImages() === true ? 'image' : 'fuse';
 }
 
 function wantsImages(): boolean {

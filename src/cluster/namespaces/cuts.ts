@@ -28,8 +28,6 @@ interface Router extends Pick<Wiring, 'dialledPorts'> {
   readonly addresses: Addresses;
   /** The ports of the proxies that lead to each node. */
   readonly proxyPorts: readonly { readonly node: NodeId; readonly port: number }[];
-  /** Whether a cut drops the SYN of a connection to a proxy. */
-  readonly cutsProxyDials: boolean;
 }
 
 export interface Cuts {
@@ -39,7 +37,7 @@ export interface Cuts {
 }
 
 export function followCuts(table: LinkTable, router: Router, failed: (error: unknown) => void): Cuts {
-  const { rules, addresses, proxyPorts, dialledPorts, cutsProxyDials } = router;
+  const { rules, addresses, proxyPorts, dialledPorts } = router;
   /** By fault. */
   const counters = new Map<string, string>();
   /** The faults that drop only a share. Each has a second counter, for all packets. */
@@ -108,7 +106,6 @@ export function followCuts(table: LinkTable, router: Router, failed: (error: unk
 
   /** Selects the SYNs to proxies that these cut links stop. A handshake needs both directions, so either end may be the dialler. */
   function dialRule(links: readonly Link[], action: string): string[] {
-    if (!cutsProxyDials) return [];
     const dials = new Set([...links, ...onlyReversed(links)].flatMap(stoppedDials));
     if (dials.size === 0) return [];
     const selection = `ip daddr ${LOOPBACK} tcp flags & (syn | ack) == syn ip saddr . tcp dport { ${[...dials].join(', ')} }`;

@@ -24,8 +24,6 @@ interface Boot {
 
 interface Settings {
   readonly mayLosePower?: boolean;
-  /** Whether a cut also drops the SYN of a connection to a proxy. Otherwise the proxy accepts it, and it stalls. */
-  readonly cutsProxyDials?: boolean;
 }
 
 let isOpen = false;
@@ -47,12 +45,12 @@ export function namespaceMachines(traffic: Traffic, settings: Settings = {}): (o
   };
 }
 
-function createMachines(options: MachinesOptions, traffic: Traffic, { mayLosePower = true, cutsProxyDials = false }: Settings): Machines {
+function createMachines(options: MachinesOptions, traffic: Traffic, { mayLosePower = true }: Settings): Machines {
   const { nodes, system, userOf } = options;
   const declaredBy = (node: NodeId) => serviceOf(system, node).nodes.ports;
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
   const addresses = new Addresses(nodes, fixedAddresses(options));
-  const network = createNetwork({ ...options, cutsProxyDials, isRunning: (node) => boots.has(node) }, addresses, traffic, failed);
+  const network = createNetwork({ ...options, isRunning: (node) => boots.has(node) }, addresses, traffic, failed);
   const clients = nodes.some(declaredBy) ? bindClients(addresses, traffic.proxiesClients, options.dialled) : undefined;
   const containers = new Containers(options, addresses, (node) => boots.get(node)?.holder.pid);
   const boots = new Map<NodeId, Boot>();

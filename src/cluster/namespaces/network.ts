@@ -67,7 +67,6 @@ export interface Network {
 interface Layout extends Wiring, Pick<MachinesOptions, 'nodes' | 'system'> {
   readonly addresses: Addresses;
   readonly traffic: Traffic;
-  readonly cutsProxyDials: boolean;
   /** The name of the router's table. */
   readonly rules: string;
   /** The nodes that declare no ports. */
@@ -79,12 +78,11 @@ interface Layout extends Wiring, Pick<MachinesOptions, 'nodes' | 'system'> {
 }
 
 interface NetworkOptions extends MachinesOptions {
-  readonly cutsProxyDials: boolean;
   isRunning(node: NodeId): boolean;
 }
 
 export function createNetwork(options: NetworkOptions, addresses: Addresses, traffic: Traffic, failed: (error: unknown) => void): Network {
-  const { nodes, system, table, folder, cutsProxyDials, isRunning } = options;
+  const { nodes, system, table, folder, isRunning } = options;
   const onLoopback = nodes.filter((node) => serviceOf(system, node).nodes.ports === undefined);
   const rules = `faultline${addresses.id}`;
   const holders = new Map<NodeId, Holder>();
@@ -119,7 +117,6 @@ export function createNetwork(options: NetworkOptions, addresses: Addresses, tra
         system,
         addresses,
         traffic,
-        cutsProxyDials,
         rules,
         onLoopback,
         listening,

@@ -179,7 +179,7 @@ export interface ServiceFault {
   readonly isInstant?: true;
   /** It is an operator's task that may run beside other such tasks, and beside itself. The scenario `overlapping-tasks` tries that. */
   readonly mayOverlap?: true;
-  /** Only with the purpose `snapshot` or `membership`: the first edition whose scenarios inject it without being asked. Default: all. */
+  /** Has no effect. */
   readonly since?: 2;
   /** Which nodes a random schedule affects. Default: `one`, or `leader` for the purpose `leadership`. */
   readonly target?: string;

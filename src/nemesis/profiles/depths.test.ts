@@ -13,7 +13,11 @@ function scripted(timeLimitMs: number, more: Partial<ConstructorParameters<typeo
     services: [db, api],
     links: [link(api, db)],
     timeLimitMs,
-    aims: { outagesMs: outagesWithin(timeLimitMs, false), scenarioFaults: ['hold', 'fragment', 'restart', 'pause-load'] },
+    aims: {
+      groups: ['application'],
+      outagesMs: outagesWithin(timeLimitMs, false),
+      scenarioFaults: ['hold', 'fragment', 'restart', 'pause-load'],
+    },
     ...more,
   });
 }
@@ -48,7 +52,7 @@ it.each([
 });
 
 it('keeps to the kinds of fault that are allowed', () => {
-  const run = scripted(20_000, { faults: ['partition-isolate'], aims: { outagesMs: [5500] } });
+  const run = scripted(20_000, { faults: ['partition-isolate'], aims: { groups: ['application'], outagesMs: [5500] } });
   run.play(serviceRounds.run(run.runner));
   expect(new Set(run.steps.map(({ kind }) => kind))).toEqual(new Set(['partition']));
 });

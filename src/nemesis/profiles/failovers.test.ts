@@ -24,7 +24,7 @@ function play({
   Object.defineProperty(acknowledgedAtMs, 'size', { get: () => (run.nowMs < servesFromMs ? 0 : 1) });
   const run: ScriptedRun = new ScriptedRun({
     faults: ['partition-isolate', 'kill', 'pause'],
-    aims: { hasFailovers: true, isChecked: true, scenarioFaults },
+    aims: { groups: ['failover'], checksRecovery: true, scenarioFaults },
     timeLimitMs,
     system,
     activity: { acknowledgedAtMs },
@@ -120,7 +120,7 @@ function playWithForwarding(leader: string | undefined) {
   acknowledgedAtMs.get = () => (run.nowMs < stalledAtMs + 600 ? stalledAtMs : run.nowMs);
   const run: ScriptedRun = new ScriptedRun({
     faults: ['partition-isolate'],
-    aims: { hasFailovers: true, scenarioFaults: ['hold'] },
+    aims: { groups: ['failover'], scenarioFaults: ['hold'] },
     timeLimitMs: 4000,
     activity: { acknowledgedAtMs },
     react(step, atMs) {

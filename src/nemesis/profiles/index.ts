@@ -2,7 +2,7 @@
  * A profile is the order of the scenarios in a run. Together they are the one script that chooses the
  * faults, beside the steps of the plan: first those of the time limit, and then those that extend the load.
  */
-import { awaitEnd, type FaultStep, type Script, scenarioSequenceOf, sleep, worldNamed } from '../../core/index.ts';
+import { awaitEnd, type FaultStep, type Script, sleep, worldNamed } from '../../core/index.ts';
 import { onlyWhile, whileAgreeing, withSchedule } from '../combinators.ts';
 import { storedFaults } from '../replay.ts';
 import type { ScenarioRunner } from '../runner.ts';
@@ -17,8 +17,7 @@ export function* chooseFaults(runner: ScenarioRunner, stored: readonly FaultStep
   const { view, run } = runner;
   const { aims, phases, world } = run.plan;
   if (aims === undefined) return yield* sleep(phases.safetyMs);
-  const sequence = scenarioSequenceOf(run.plan);
-  if (sequence !== undefined) return yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, sequence));
+  if (aims.kind === 'sequence') return yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, aims.turns));
 
   const extension = new LoadExtension(runner);
   // Real nodes elect other leaders each time, so the stored targets would miss them.
@@ -43,6 +42,7 @@ function profileOf(runner: ScenarioRunner): Script | undefined {
   const { plan, agenda, services } = runner.view;
   const [cluster] = services;
   if (agenda.profile === 'services') return withSchedule(serviceRounds, runner);
-  if (agenda.profile === 'paced') return withSchedule(pacedFaults, { runner, intervalMs: plan.aims?.intervalMs ?? 0 });
+  const intervalMs = plan.aims?.kind === 'rounds' ? plan.aims.intervalMs : undefined;
+  if (agenda.profile === 'paced') return withSchedule(pacedFaults, { runner, intervalMs: intervalMs ?? 0 });
   return agenda.profile === 'failovers' && cluster !== undefined ? failoverRounds(runner, cluster) : undefined;
 }

@@ -2,7 +2,7 @@
  * A run of one scenario: it is repeated at each of its places until the time limit, and after that until it is triggered. A shrunk plan
  * may name the place, and other scenarios that come before each repeat. With `endsAtEvidence`, the run may end sooner.
  */
-import { checkRecovery, type Ms, restartsNodes, type ScenarioRef, type Script, sleep, waitFor } from '../../core/index.ts';
+import { checkRecovery, type Ms, restartsNodes, type ScenarioRef, type Script, sequenceOf, sleep, waitFor } from '../../core/index.ts';
 import { causesFailovers } from '../../scenarios/index.ts';
 import type { ScenarioRunner } from '../runner.ts';
 import { isAt, type ScenarioCase } from '../scenario-case.ts';
@@ -46,7 +46,7 @@ export function* oneScenario(runner: ScenarioRunner, sequence: readonly Scenario
 
 function* warmUp({ view, run, cases }: ScenarioRunner): Script {
   const hasPlaces = (): boolean => cases.every((own) => own.openPlaces().length > 0);
-  if (view.plan.aims?.endsAtEvidence !== true) {
+  if (sequenceOf(view.plan)?.endsAtEvidence !== true) {
     yield* sleep(CALM_MS);
     yield* waitFor(hasPlaces, { ms: PLACES_WAIT_MS });
     return;
@@ -60,7 +60,8 @@ function* warmUp({ view, run, cases }: ScenarioRunner): Script {
 }
 
 function wantsRepeat({ view, endMs }: ScenarioRunner, own: ScenarioCase, roundCount: number): boolean {
-  const mayEndEarly = view.plan.aims?.endsAtEvidence === true && view.nowMs() >= endMs - (1 - TIME_SHARE_MIN) * view.plan.phases.safetyMs;
+  const mayEndEarly =
+    sequenceOf(view.plan)?.endsAtEvidence === true && view.nowMs() >= endMs - (1 - TIME_SHARE_MIN) * view.plan.phases.safetyMs;
   if (mayEndEarly && hasEvidence(own)) return false;
   if (view.nowMs() < endMs) return true;
   if (own.statuses().some(({ result }) => result.state === 'tested')) return false;

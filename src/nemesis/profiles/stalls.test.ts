@@ -23,7 +23,7 @@ function playRounds(timeoutMs: number, stallsMs?: number) {
   const run: ScriptedRun = new ScriptedRun({
     faults: ['kill', 'pause', 'partition-isolate'],
     services: [db, api],
-    aims: { outagesMs: [5500], ...defined({ stallsMs }) },
+    aims: { groups: ['application'], outagesMs: [5500], ...defined({ stallsMs }) },
     view: { links },
   });
   const faults = run.play(serviceRounds.run(run.runner));

@@ -67,7 +67,7 @@ export function lead(world: TestWorld, nemesis: Nemesis, node: NodeId, term: num
 
 function planOf(faults: readonly FaultStep[], seed: number): Plan {
   return {
-    format: 1,
+    format: 2,
     build: 'test',
     name: 'test',
     seed,

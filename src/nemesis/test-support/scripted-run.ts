@@ -11,6 +11,7 @@ import {
   type FaultStep,
   type FullScenario,
   type Goal,
+  hasGroup,
   type Injection,
   type Ms,
   type NodeActivity,
@@ -22,6 +23,7 @@ import {
   servicesOf,
 } from '../../core/index.ts';
 import { scenarioChecks } from '../../run/goals/scenario-checks.ts';
+import { aimsOf, type WrittenAims } from '../../run/test-support/aims.ts';
 import { raftSmokePlan } from '../../run/test-support/plan.ts';
 import { resolved } from '../../system/test-support/resolve.ts';
 import { DecisionLog } from '../decision-log.ts';
@@ -57,7 +59,7 @@ interface Setting {
   readonly leaders?: readonly NodeId[];
   /** Fields of the module. */
   readonly system?: object;
-  readonly aims?: Partial<Plan['aims']>;
+  readonly aims?: WrittenAims;
   readonly plan?: Partial<Plan>;
   readonly timeLimitMs?: Ms;
   readonly activity?: Partial<NodeActivity>;
@@ -108,7 +110,7 @@ export class ScriptedRun {
         workedAtMs: () => this.nowMs,
         ...setting.activity,
       },
-      clusters: plan.aims?.hasFailovers === true ? services.flatMap(({ name, hasLeader }) => (hasLeader ? name : [])) : [],
+      clusters: hasGroup(plan, 'failover') ? services.flatMap(({ name, hasLeader }) => (hasLeader ? name : [])) : [],
       isStuck: () => false,
       replicas: new ReplicaReports(),
       counts: { okDuringFaults: 100, okInLoad: 100 },
@@ -228,7 +230,7 @@ function planOf({ faults, services, aims, plan, timeLimitMs = 20_000 }: Setting)
     system: { ...raftSmokePlan.system, from: './system.mjs', nodes, ...defined({ services }) },
     phases: { ...raftSmokePlan.phases, safetyMs: timeLimitMs, convergenceMs: 10_000, coreMs: 5000 },
     faultsDrawn: true,
-    aims: { randomFaults: faults, durationMs: 1000, overtimeMs: 60_000, added: [], ...aims },
+    aims: aimsOf({ randomFaults: faults, overtimeMs: 60_000, ...aims }, services !== undefined),
     ...plan,
   };
 }

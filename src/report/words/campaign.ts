@@ -25,8 +25,6 @@ export interface CampaignDocument {
   readonly rerun?: readonly string[];
   /** The path of the campaign's page, as shown to people. */
   readonly page?: string;
-  /** One line of advice about the whole campaign. */
-  readonly hint?: string;
 }
 
 /** Runs of a campaign that are only counted, because there are too many to list them. */

@@ -8,7 +8,6 @@ import {
   type ClientsView,
   type Clock,
   type Completion,
-  hasDefault,
   type Ms,
   type NodeId,
   type Operation,
@@ -56,7 +55,7 @@ interface ScenarioLoadOptions {
 /** Undefined for a run without scenarios that look for their situations. */
 export function openScenarioLoad(options: ScenarioLoadOptions): ScenarioLoad | undefined {
   const { plan, rules } = options;
-  const isWanted = hasDefault(plan, 'situations') && plan.aims?.agenda?.checksRecovery === true && rules.scenariosSteerClients;
+  const isWanted = plan.aims?.agenda.checksRecovery === true && rules.scenariosSteerClients;
   return isWanted ? new ScenarioLoad(options) : undefined;
 }
 

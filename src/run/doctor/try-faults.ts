@@ -75,7 +75,7 @@ export async function tryFaults(
 ): Promise<void> {
   const { plan, system } = expansion;
   const { nodes, config } = plan.system;
-  const support = faultSupport(system, plan.world, config, plan);
+  const support = faultSupport(system, plan.world, config);
   const trial = new FaultTrial(expansion, cluster, reports);
   const ofFaultline = system.attachment === undefined ? tried : triedIfAttached;
   for (const name of [...Object.keys(system.catalog.faults ?? {}), ...ofFaultline].sort(

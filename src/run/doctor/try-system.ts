@@ -8,6 +8,7 @@ import {
   chooseDiskMethod,
   createLocalCluster,
   type LocalCluster,
+  localCapabilities,
   type RealCluster,
   readServiceCredentials,
   readVersion,
@@ -119,7 +120,9 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     };
     const separateClocks = canSetClocks() === true && runsPrograms(system);
     const world = worldNamed(plan.world);
-    const diskMethod = chooseDiskMethod(world, system, realCapabilities(world).separateDisks?.() === true ? TRIED_DISK_FAULTS : []);
+    // Outside of namespaces, FUSE disks need a process with private mounts, so `tryPowerCut` tries those in a run of its own.
+    const { separateDisks } = world.privateNamespaces ? realCapabilities(world) : localCapabilities();
+    const diskMethod = chooseDiskMethod(world, system, separateDisks?.() === true ? TRIED_DISK_FAULTS : []);
     const version = await readVersion(system, plan.system.config);
     if (version !== undefined) report({ what: `the program is ${version}`, works: true });
     const machines = world.privateNamespaces ? namespaceMachines(allProxied) : undefined;

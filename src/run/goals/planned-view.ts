@@ -1,5 +1,5 @@
 /** The part of a run's view that follows from its plan and its system, before any node has started. */
-import { capitalize, defined, hasDefault, type Plan, type ResolvedSystem, type Workload } from '../../core/index.ts';
+import { capitalize, defined, type Plan, type ResolvedSystem, type Workload } from '../../core/index.ts';
 import { type FaultSupport, type PlannedView, type RunView, unmetByRandomFault } from '../../nemesis/index.ts';
 import { faultSupport } from '../plan/expand.ts';
 import { cutsPower } from '../plan/power-cuts.ts';
@@ -16,7 +16,7 @@ export interface PlannedViewOptions {
 export function createPlannedView(options: PlannedViewOptions): PlannedView {
   const { plan, system, workload } = options;
   const { nodes, services, config, args } = plan.system;
-  const support = faultSupport(system, plan.world, config, plan);
+  const support = faultSupport(system, plan.world, config);
   return {
     plan,
     system,
@@ -43,10 +43,10 @@ function explainerOfWorld(options: PlannedViewOptions, support: FaultSupport): R
   return advice === undefined ? undefined : (fault) => (cutsPower(fault) ? advice : undefined);
 }
 
-/** What a durable system lacks for the power cuts of its edition. Undefined if it can have them. */
+/** What a durable system lacks for power cuts. Undefined if it can have them. */
 export function adviceOnPowerCuts({ plan, system, adviceOnPowerCuts: given }: PlannedViewOptions): string | undefined {
-  if (!hasDefault(plan, 'fuse-disks-in-local') || system.attachment !== undefined || durabilityOf(system, plan) !== true) return undefined;
-  const { durable, tolerates } = faultSupport(system, plan.world, plan.system.config, plan);
+  if (system.attachment !== undefined || durabilityOf(system, plan) !== true) return undefined;
+  const { durable, tolerates } = faultSupport(system, plan.world, plan.system.config);
   if (!tolerates('power-cut')) return undefined;
   return durable === true ? given : `Power cuts are left out, because ${durable}`;
 }

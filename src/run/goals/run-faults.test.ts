@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultStep } from '../../core/index.ts';
+import { aimsOf } from '../test-support/aims.ts';
 import { runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
 const faults = [1, 2, 3, 4].map(
@@ -11,7 +12,7 @@ function runOneServer(minOkDuringFaults: number, overtimeMs: number) {
     ...simulatedPlan,
     system: { ...simulatedPlan.system, nodes: ['n1'] },
     faults,
-    aims: { randomFaults: ['pause'], durationMs: 400, overtimeMs, added: [] },
+    aims: aimsOf({ randomFaults: ['pause'], durationMs: 400, overtimeMs }),
     limits: { ...simulatedPlan.limits, minOkDuringFaults },
   }).verdict;
 }

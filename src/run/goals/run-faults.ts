@@ -138,7 +138,7 @@ export class RunFaults {
     const script = requiredScriptOf(plan);
     if (script !== undefined) goals.push(sentGoal(script.length, script.length - sentCount()));
     const { load, topology } = kindOf(plan);
-    if (plan.aims?.only === undefined) goals.push(...topology.linkGoals(plan));
+    if (plan.aims?.kind !== 'sequence') goals.push(...topology.linkGoals(plan));
     const cutShort = this.isStuck && load.defersGoalsWhenStuck ? openGoals(goals) : [];
     const advice = 'Follow the advice of the other checks first: the faults ended early because of them';
     return {

@@ -21,7 +21,7 @@ export function scenarioChecks(scenario: string, plan: Plan, system: ResolvedSys
       const spec = parseFault(fault);
       const step = { ...spec, id: spec.kind, when: { atMs: 0 } };
       try {
-        checkSchedule([step], nodes, faultSupport(system, plan.world, config, plan), targetsOf(system));
+        checkSchedule([step], nodes, faultSupport(system, plan.world, config), targetsOf(system));
       } catch (error) {
         throw new TypeError(messageOf(error));
       }

@@ -2,10 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { type Host, isMet, type Plan, type SimulatedLaunch } from '../../core/index.ts';
 import { stoppedOnViolation } from '../record/load-watch.ts';
 import type { SimulatedRun } from '../simulated-run.ts';
+import { aimsOf } from '../test-support/aims.ts';
 import { runWithHosts } from '../test-support/hosts.ts';
 import { phasesOf, simulatedPlan } from '../test-support/simulated.ts';
 
-const plan: Plan = { ...simulatedPlan, edition: 2, phases: { ...simulatedPlan.phases, safetyMs: 2000, coreMs: 0 } };
+const plan: Plan = { ...simulatedPlan, phases: { ...simulatedPlan.phases, safetyMs: 2000, coreMs: 0 } };
 const known = [{ checker: 'crashes', reason: 'filed' }];
 
 /** Each node crashes as long after its start as `afterMs` says. */
@@ -34,20 +35,10 @@ describe('when every node has crashed', () => {
   });
 
   it('no scenario or goal advises a longer time limit', () => {
-    const aims = {
-      hasFailovers: true,
-      randomFaults: ['kill', 'pause', 'partition-isolate'],
-      durationMs: 300,
-      overtimeMs: 0,
-      added: [],
-    } as const;
+    const aims = aimsOf({ groups: ['failover'], randomFaults: ['kill', 'pause', 'partition-isolate'], durationMs: 300 });
     const { scenarios = [], goals = [] } = runWithHosts({ ...plan, faults: [], aims }, { host: allOnce }).verdict;
     expect(scenarios).toContainEqual(expect.objectContaining({ state: 'no-time', advice: 'Fix the crash first' }));
     expect([...scenarios, ...goals.filter((goal) => !isMet(goal))].filter(({ advice }) => advice?.includes('time limit'))).toEqual([]);
-  });
-
-  it('edition 1 goes on', () => {
-    expect(hasWholeLoad(runWithHosts({ ...plan, edition: 1 }, { host: allOnce }))).toBe(true);
   });
 
   it('known crashes do not end the load', () => {

@@ -3,23 +3,20 @@
  * until the heal. So the run cannot pass, whatever it skips.
  */
 import type { Cluster } from '../../cluster/index.ts';
-import { hasDefault, type NodeId, type Plan } from '../../core/index.ts';
+import { type NodeId } from '../../core/index.ts';
 import type { Crash } from '../checks/crash-check.ts';
 
 export class FatalCrashes {
   first: Crash | undefined;
-  readonly #plan: Plan;
   readonly #cluster: Pick<Cluster, 'boot' | 'state' | 'lost'>;
   /** For each node that has crashed: the last boot in which it did. */
   readonly #boots = new Map<NodeId, number>();
 
-  constructor(plan: Plan, cluster: Pick<Cluster, 'boot' | 'state' | 'lost'>) {
-    this.#plan = plan;
+  constructor(cluster: Pick<Cluster, 'boot' | 'state' | 'lost'>) {
     this.#cluster = cluster;
   }
 
   add(crash: Crash): void {
-    if (!hasDefault(this.#plan, 'stop-after-crashes')) return;
     this.first ??= crash;
     this.#boots.set(crash.node, crash.boot);
   }

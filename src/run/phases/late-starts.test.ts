@@ -66,7 +66,6 @@ describe('a node that misses its readyTimeout during a fault', () => {
   });
   const planWith = (...cuts: FaultStep[]): Plan => ({
     ...simulatedPlan,
-    edition: 2,
     load: { ...simulatedPlan.load, ratePerSecond: 20 },
     phases: { ...simulatedPlan.phases, readyTimeoutMs: 400, coreMs: 0 },
     faults: [kill('n2', 100), ...cuts],
@@ -94,10 +93,6 @@ describe('a node that misses its readyTimeout during a fault', () => {
 
   it('is started again at once if the fault has ended during its start', () => {
     expect(restartsInLoad(planWith(cut(0, 600)), (boot) => boot === 2).startsMs).toHaveLength(2);
-  });
-
-  it('stays down in edition 1', () => {
-    expect(restartsInLoad({ ...planWith(cut(0, 1000)), edition: 1 }, (boot) => boot === 2).startsMs).toHaveLength(1);
   });
 
   it('stays down once it has missed a start without a fault', () => {

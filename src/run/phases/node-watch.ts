@@ -94,7 +94,7 @@ export class NodeWatch {
   #isJudging = true;
 
   constructor(options: NodeWatchOptions, nemesis: Nemesis, scope: TaskScope, activity: Activity, outages: Outages) {
-    this.fatalCrashes = new FatalCrashes(options.plan, options.cluster);
+    this.fatalCrashes = new FatalCrashes(options.cluster);
     this.stuckNodes = new StuckNodes(options.plan.system);
     this.#knowsBoots = checkersWithoutBoots(options.plan, options.system).length === 0;
     this.#outages = outages;

@@ -1,14 +1,14 @@
 /** Whether a plan has a majority phase, in which a majority must serve, and for how long. */
-import { hasGroup } from '../../agenda/index.ts';
 import { attachedCapabilities } from '../../cluster/attached/index.ts';
 import {
   declaresWhoServes,
-  hasDefault,
+  hasGroup,
   type Ms,
   type Plan,
   possibleFaults,
   pursuesGoals,
   type ResolvedSystem,
+  soleScenarioOf,
   type Timing,
   timingOf,
 } from '../../core/index.ts';
@@ -35,8 +35,7 @@ export function withDefaultMajorityPhase(plan: Plan, system: ResolvedSystem): Pl
 /** A scenario's waits have the deadline of the majority phase, also in a run without that phase. `statedMs`: the suite's `core`. */
 export function withJudgedWaits(plan: Plan, system: ResolvedSystem, statedMs: Ms | undefined): Plan {
   const isCluster = plan.system.services === undefined && plan.workload.invariants === undefined;
-  const hasWaits = hasDefault(plan, 'situations') && hasGroup(plan, 'failover');
-  if (!isCluster || !hasWaits || !declaresWhoServes(system) || statedMs === 0) return plan;
+  if (!isCluster || !hasGroup(plan, 'failover') || !declaresWhoServes(system) || statedMs === 0) return plan;
   const majorityWaitMs = statedMs ?? localMajorityPhaseMs(timingOf(system, plan.system.config));
   return { ...plan, phases: { ...plan.phases, majorityWaitMs } };
 }
@@ -53,6 +52,7 @@ export function withMajorityPhase({ core: _, ...plan }: Plan, system: ResolvedSy
 }
 
 /** The majority phase is a scenario, so a run of any other one has none. */
-function isOfAnotherScenario({ aims }: Plan): boolean {
-  return aims?.only !== undefined && aims.only.name !== majorityServes.name;
+function isOfAnotherScenario(plan: Plan): boolean {
+  const sole = soleScenarioOf(plan);
+  return sole !== undefined && sole.name !== majorityServes.name;
 }

@@ -10,7 +10,6 @@ import {
   defaultWorkloadOf,
   defined,
   didYouMean,
-  editionOf,
   faultKinds,
   findSystem,
   fixedNodesOf,
@@ -40,8 +39,8 @@ import {
   runsPrograms,
   type SystemPlan,
   type Systems,
-  scenarioSequenceOf,
   selectedItem,
+  sequenceOf,
   targetsOf,
   type Workload,
   type WorkloadPlan,
@@ -97,15 +96,10 @@ export function expandEntry(entry: SuiteEntry, seed: number, systems: Systems = 
   return resolvePlan(buildPlan(entry, seed, systems, world), systems);
 }
 
-/** The faults that are possible with this system, with these settings, in this world, and in the edition of this plan or entry. */
-export function faultSupport(
-  system: ResolvedSystem,
-  world: WorldName,
-  settings: JsonObject = {},
-  planOrEntry: Pick<Plan, 'edition'> = {},
-): FaultSupport {
+/** The faults that are possible with this system, with these settings, in this world. */
+export function faultSupport(system: ResolvedSystem, world: WorldName, settings: JsonObject = {}): FaultSupport {
   if (system.attachment !== undefined) return supportOf(system, attachedCapabilities(system.attachment), settings);
-  return supportOf(system, worldNamed(world).realProcesses ? realCapabilities(worldNamed(world), planOrEntry) : undefined, settings);
+  return supportOf(system, worldNamed(world).realProcesses ? realCapabilities(worldNamed(world)) : undefined, settings);
 }
 
 /**
@@ -116,7 +110,7 @@ export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: Wor
   const { nemesis } = entry;
   if (nemesis.kind === 'none') return [];
   const system = systemOf(systems, entry.system);
-  const support = faultSupport(system, world, { ...system.config, ...entry.system.config }, entry);
+  const support = faultSupport(system, world, { ...system.config, ...entry.system.config });
   const unmet =
     nemesis.kind === 'random'
       ? nemesis.randomFaults.map((name) => unmetByRandomFault(name, support))
@@ -158,7 +152,6 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
     name: entry.name,
     seed,
     world: worldFor(system, world),
-    ...(editionOf(entry) !== 1 && { edition: editionOf(entry) }),
     system: {
       ...entry.system,
       ...(entry.system.from === undefined
@@ -170,7 +163,7 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
     },
     workload: supported(system, workload, {
       ...workloadDefaults(workload),
-      ...keySharing(workload, entry.workload, entry),
+      ...keySharing(workload, entry.workload),
       ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
       ...entry.workload,
       ...defined({ consistency: hasTransactions ? transactionLevelOf(entry, system, config) : undefined }),
@@ -183,7 +176,7 @@ export function buildPlan(entry: SuiteEntry, seed: number, systems: Systems, wor
     ...(workload.invariants !== undefined && { hasControls: true }),
     checkers,
   };
-  const support = faultSupport(system, world, config, entry);
+  const support = faultSupport(system, world, config);
   const faults = planFaults(pacedByTiming(entry, system, config, phases.safetyMs), { plan: withoutFaults, system, workload, support });
   const stated = { ...withoutFaults, limits: { ...defaultLimits, ...entry.limits }, ...faults };
   const plan = withEarlyRestarts(fittedToScenarios(stated, entry, system, workload), entry);
@@ -281,7 +274,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   requireAttachable(plan, system, workload);
   requireSameServices(plan.system, system);
   requireKindsOfScenarios(system);
-  for (const { name } of scenarioSequenceOf(plan) ?? []) scenarioNamed(name, system);
+  for (const { name } of sequenceOf(plan)?.turns ?? []) scenarioNamed(name, system);
   const maxNodes = maxNodesOf(system);
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
@@ -298,7 +291,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
       'world-unavailable',
       `expected a path or a request for \`${unsupported}\` of a simulated system, got a function or a command in "${system.name}": a simulated node has no process`,
     );
-  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config, plan), targetsOf(system));
+  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config), targetsOf(system));
   return { plan, system, workload, checkers: chooseCheckers(plan.checkers, system) };
 }
 

@@ -1,6 +1,6 @@
 /** The faults of a plan: those that are known before the run, and the bounds for those that it adds to meet its goals. */
 import { type AgendaRequest, chooseAgenda, fullRunMs } from '../../agenda/index.ts';
-import { declaredTimingOf, defined, type Ms, type Plan, type ResolvedSystem, unroll, type Workload } from '../../core/index.ts';
+import { declaredTimingOf, type Ms, type Plan, type ResolvedSystem, turnOf, unroll, type Workload } from '../../core/index.ts';
 import { type FaultSupport, maintenance, randomSchedule, requireDrawable } from '../../nemesis/index.ts';
 import type { SuiteEntry, SuiteNemesis } from '../../suite/index.ts';
 import { agendaSubjectOf, dynamicFaultsOfAgenda, type PlanBeforeFaults } from './scenarios.ts';
@@ -42,12 +42,12 @@ export function planFaults(
 
   const isQuick = only === undefined && timeLimitMs < fullRunMs(plan.system.services !== undefined);
   const hasNoRate = open.includes('rate') || (load.ratePerSecond ?? 0) === 0;
+  const order = only === undefined ? { kind: 'rounds' as const, ...(agenda.profile === 'paced' && { intervalMs }) } : turnOf(only);
   const aims = {
+    ...order,
     randomFaults: [...randomFaults],
     durationMs,
-    ...(agenda.profile === 'paced' && { intervalMs }),
     ...(agenda.groups.includes('database') && hasNoRate && { allowsFullSpeed: true as const }),
-    ...defined({ only }),
     overtimeMs: isQuick ? 0 : loadExtensionMsOf(request),
     added: [],
   };

@@ -1,5 +1,5 @@
 /** Fits the pace of drawn faults to a slow system: a fault that ends before the failover does never tests it. */
-import { declaredTimingOf, fixedNodesOf, hasDefault, type JsonObject, type Ms, type ResolvedSystem } from '../../core/index.ts';
+import { declaredTimingOf, fixedNodesOf, type JsonObject, type Ms, type ResolvedSystem } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 
 /** A duration is drawn from 0.7 times the average upwards, so the shortest fault still outlasts the longest failover. */
@@ -18,7 +18,7 @@ export function pacedByTiming(entry: SuiteEntry, system: ResolvedSystem, config:
   const { nemesis, open = [] } = entry;
   if (nemesis.kind !== 'random' || nemesis.hasScenarios === true || fixedNodesOf(system) !== undefined) return entry;
   const timing = declaredTimingOf(system, config);
-  if (timing === undefined || !hasDefault(entry, 'pace-by-timing')) return entry;
+  if (timing === undefined) return entry;
 
   const [shortestFailoverMs, failoverMs] = timing.failoverMs;
   const isIntervalOpen = open.includes('interval') || open.includes('pace');

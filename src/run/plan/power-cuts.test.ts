@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type DynamicFaultsPlan, type FaultStep, type Plan, possibleFaults } from '../../core/index.ts';
+import { type FaultStep, type Plan, possibleFaults } from '../../core/index.ts';
+import { aimsOf, type WrittenAims } from '../test-support/aims.ts';
 import { raftSmokePlan } from '../test-support/plan.ts';
 import { systemOf } from './expand.ts';
 import { namesPowerCuts, needsPrivateMounts, withoutPowerCuts } from './power-cuts.ts';
@@ -7,8 +8,8 @@ import { builtInSystems } from './systems.ts';
 
 const cut: FaultStep = { id: 'f1', kind: 'power-cut', target: 'one', when: { atMs: 100 }, forMs: 50 };
 
-function planWith(aims: Partial<DynamicFaultsPlan>, faults: FaultStep[] = []): Plan {
-  return { ...raftSmokePlan, edition: 2, faults, aims: { randomFaults: ['kill'], durationMs: 100, overtimeMs: 0, added: [], ...aims } };
+function planWith(aims: WrittenAims, faults: FaultStep[] = []): Plan {
+  return { ...raftSmokePlan, faults, aims: aimsOf({ randomFaults: ['kill'], ...aims }) };
 }
 
 describe('the power cuts of a plan', () => {

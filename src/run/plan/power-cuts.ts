@@ -44,7 +44,7 @@ export function withoutPowerCuts({ faults, aims, ...plan }: Plan): Plan {
       ...rest,
       randomFaults: chosen.filter((name) => !cutsPower(name)),
       ...(ofScenarios.length > 0 && { scenarioFaults: ofScenarios }),
-      ...(agenda !== undefined && { agenda: { ...agenda, items: agenda.items.map(itemWithoutPowerCuts) } }),
+      agenda: { ...agenda, items: agenda.items.map(itemWithoutPowerCuts) },
     },
   };
 }

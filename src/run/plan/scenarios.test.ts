@@ -46,9 +46,9 @@ it.each([
 
 it('replaces the random schedule only on request, and not in a short run', () => {
   const fields = { whoServes: majority };
-  expect(planFor(fields)).toMatchObject({ faults: [], aims: { hasFailovers: true } });
+  expect(planFor(fields)).toMatchObject({ faults: [], aims: { agenda: { profile: 'failovers' } } });
   for (const plan of [planFor(fields, { nemesis: random }), planFor(fields, { phases: { safetyMs: 5000 } }), planFor({})]) {
-    expect(plan.aims).not.toHaveProperty('hasFailovers');
+    expect(plan.aims?.agenda.groups).not.toContain('failover');
     expect(plan.load).not.toHaveProperty('roles');
     expect(plan.faults).not.toEqual([]);
   }

@@ -1,10 +1,10 @@
 /** What the agenda needs to know of a system, and what its scenarios add to a plan: time, clients with roles, and quicker polls. */
-import { type AgendaSubject, earlierFieldsOf, FAILOVER_NODES_MIN, hasGroup, registrationOf, scenarioNamed } from '../../agenda/index.ts';
+import { type AgendaSubject, FAILOVER_NODES_MIN, registrationOf, scenarioNamed } from '../../agenda/index.ts';
 import {
   type Agenda,
-  type DynamicFaultsPlan,
   declaresWhoServes,
-  hasDefault,
+  type FaultChoice,
+  hasGroup,
   type JsonObject,
   type Ms,
   type NodeId,
@@ -14,8 +14,10 @@ import {
   type ResolvedSystem,
   readsStatus,
   type ServicePlan,
+  sequenceOf,
   serviceOf,
   servicesOf,
+  soleScenarioOf,
   timingOf,
   type Workload,
   whoServesWith,
@@ -54,7 +56,7 @@ interface Subject {
 
 type Cluster = Pick<Subject, 'config' | 'args' | 'nodes'>;
 
-export type PlanBeforeFaults = Pick<Plan, 'edition' | 'system' | 'workload' | 'checkers'>;
+export type PlanBeforeFaults = Pick<Plan, 'system' | 'workload' | 'checkers'>;
 
 export function agendaSubjectOf<Planned extends PlanBeforeFaults>(
   plan: Planned,
@@ -79,11 +81,10 @@ export function dynamicFaultsOfAgenda(
   scenarioFaults: readonly string[],
   support: FaultSupport,
   timeLimitMs: Ms,
-): Partial<DynamicFaultsPlan> {
+): Pick<FaultChoice, 'agenda' | 'watchesFiles' | 'faultsWithPurpose' | 'outagesMs' | 'scenarioFaults'> {
   const faultsWithPurpose = scenarioFaults.filter((name) => support.faults[name]?.purpose !== undefined);
   const wantsWatches = agenda.items.some(({ scenario, state }) => state === 'selected' && registrationOf(scenario)?.watchesFiles === true);
   return {
-    ...earlierFieldsOf(agenda),
     ...(wantsWatches && support.files() === true && { watchesFiles: true }),
     ...(faultsWithPurpose.length > 0 && { faultsWithPurpose }),
     ...(agenda.groups.includes('application') && { outagesMs: outagesWithin(timeLimitMs, support.isSimulated) }),
@@ -137,7 +138,7 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
   const isTimeOpen = entry.open?.includes('timeLimit') === true;
   const timeLimitMs = isTimeOpen ? neededTimeMs(plan, system) : plan.phases.safetyMs;
   // A single scenario has to be triggered, however few operations its faults let through.
-  const limits = plan.aims?.only === undefined ? plan.limits : { ...plan.limits, minOkDuringFaults: 0, ...entry.limits, maxIdleFaults: 1 };
+  const limits = plan.aims?.kind !== 'sequence' ? plan.limits : { ...plan.limits, minOkDuringFaults: 0, ...entry.limits, maxIdleFaults: 1 };
   const timed = { ...(isTimeOpen ? endingAtEvidence(plan, system) : plan), limits, phases: { ...plan.phases, safetyMs: timeLimitMs } };
   return withLightLoadIfNeeded(hasGroup(plan, 'failover') ? watchingFailovers(timed, entry, system, workload) : timed, system);
 }
@@ -145,8 +146,8 @@ export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: Resolve
 /** For a plan whose only scenario sends many requests of its own. */
 export function withLightLoadIfNeeded<Planned extends Plan>(plan: Planned, system: ResolvedSystem): Planned {
   const { aims, load, phases } = plan;
-  if (aims?.only === undefined || aims.allowsFullSpeed !== true || scenarioNamed(aims.only.name, system).needsLightLoad !== true)
-    return plan;
+  const sole = soleScenarioOf(plan);
+  if (sole === undefined || aims?.allowsFullSpeed !== true || scenarioNamed(sole.name, system).needsLightLoad !== true) return plan;
   return {
     ...plan,
     load: { ...load, ratePerSecond: LIGHT_RATE },
@@ -159,9 +160,10 @@ export function withLightLoadIfNeeded<Planned extends Plan>(plan: Planned, syste
  * one, because the command that repeats its run names it, and must give the same events.
  */
 function endingAtEvidence(plan: Plan, system: ResolvedSystem): Plan {
-  const { aims } = plan;
-  if (aims?.only?.isRequired !== false || !hasDefault(plan, 'ends-at-evidence')) return plan;
-  const { group, needsWholeTime = false } = scenarioNamed(aims.only.name, system);
+  const aims = sequenceOf(plan);
+  const sole = soleScenarioOf(plan);
+  if (aims?.askedBy !== 'all' || sole === undefined) return plan;
+  const { group, needsWholeTime = false } = scenarioNamed(sole.name, system);
   const isOursForClusters = group !== undefined && plan.system.services === undefined;
   if (!isOursForClusters || needsWholeTime || !worldNamed(plan.world).realProcesses) return plan;
   return { ...plan, aims: { ...aims, endsAtEvidence: true } };
@@ -169,11 +171,12 @@ function endingAtEvidence(plan: Plan, system: ResolvedSystem): Plan {
 
 /** The time limit that the scenarios of the plan need. */
 export function neededTimeMs(plan: Plan, system: ResolvedSystem): Ms {
-  const { aims, phases } = plan;
+  const { phases } = plan;
+  const sole = soleScenarioOf(plan);
   const { config, services } = plan.system;
   const longestMs = timingOf(system, config).failoverMs[1];
-  if (aims?.only !== undefined) {
-    const named = scenarioNamed(aims.only.name, system);
+  if (sole !== undefined) {
+    const named = scenarioNamed(sole.name, system);
     if (named.aloneMs !== undefined) return named.aloneMs;
     const mayFailOver = causesFailovers(named) || (named.group === undefined && services === undefined);
     if (mayFailOver) return Math.min(ALONE_MS.failoverMax, Math.max(ALONE_MS.failoverMin, ALONE_FAILOVERS * longestMs));

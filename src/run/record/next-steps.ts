@@ -26,7 +26,7 @@ export function nextStepsOf(violation: Violation): NextSteps | undefined {
   const dir = violation.dir === undefined ? undefined : fromHere(violation.dir);
   const variables = formatEnvFlags(plan);
   const base = violation.scenarioBase ?? (dir && `${runPlanIn(dir)}${variables}`);
-  const names = plan.aims?.only === undefined ? (first?.scenarios ?? []).map(({ name }) => name) : [];
+  const names = plan.aims?.kind !== 'sequence' ? (first?.scenarios ?? []).map(({ name }) => name) : [];
   const hasFailover = registry.some((each) => causesFailovers(each) && names.includes(each.scenario.name));
   const limit = hasFailover && base?.includes(' --time-limit ') === false ? LIMIT_OF_FAILOVERS : '';
   const scenario = names.length > 0 ? base?.concat(SCENARIO_OPTION, quote(names.join(',')), limit) : undefined;

@@ -3,6 +3,7 @@ import {
   type Checker,
   type CheckerResult,
   type CpuUse,
+  type DynamicFaultsPlan,
   defined,
   FaultlineError,
   type Finding,
@@ -53,6 +54,9 @@ import { LoadWatch, type LoadWatchOptions } from './load-watch.ts';
 import { logTimesOf } from './log-times.ts';
 import { type AskGate, buildVerdict, summarize } from './verdict.ts';
 import { buildReport } from './write-report.ts';
+
+const PROVES_NO_FIX =
+  'this pass proves no fix: the plan is of an earlier release, and its scenarios may take other steps now. Run it on the version with the bug, and keep the plan.json of that run if it fails';
 
 /** For each node. */
 const STATUSES_IN_MEMORY_MAX = 4096;
@@ -286,6 +290,7 @@ export class RunRecord {
         faults,
         goals: this.#goals,
         remarks,
+        remarksOfPass: plan.aims?.isMigrated === true ? [PROVES_NO_FIX] : [],
         ...ended,
         scenarios: this.#scenarios,
         service: outcome.service,
@@ -300,7 +305,7 @@ export class RunRecord {
     const verdict = verdictWith(outcome.broken);
     if (writer === undefined || (isBrief && verdict.outcome === 'pass')) return verdict;
     try {
-      if (plan.aims !== undefined) writer.plan(plan);
+      if (plan.aims !== undefined) writer.plan(verdict.outcome === 'violation' ? asConfirmed(plan, plan.aims) : plan);
       writer.verdict(verdict);
       const reader = openRun(writer.dir, () => plan);
       if (logTimeOf !== undefined) writer.logTimes(logTimesOf(reader, logTimeOf));
@@ -385,4 +390,9 @@ export class RunRecord {
       writeFailed?.(toError(error));
     }
   }
+}
+
+/** A plan that has failed with today's scenarios is a regression test again. */
+function asConfirmed(plan: Plan, { isMigrated: _, ...aims }: DynamicFaultsPlan): Plan {
+  return { ...plan, aims };
 }

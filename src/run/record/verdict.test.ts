@@ -13,6 +13,7 @@ import { judgeGoals } from '../goals/goal.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { runGoals } from '../goals/run-goals.ts';
 import { directedEntry } from '../plan/expand.ts';
+import { aimsOf } from '../test-support/aims.ts';
 import { raftSmokePlan } from '../test-support/plan.ts';
 import { buildVerdict } from './verdict.ts';
 
@@ -48,7 +49,7 @@ describe('the note of a run', () => {
   });
 
   it('names `durable: false` if an assumed durability has stopped all nodes before the first finding', () => {
-    const aims = { randomFaults: [], scenarioFaults: ['kill-all'], durationMs: 0, overtimeMs: 0, added: [] };
+    const aims = aimsOf({ scenarioFaults: ['kill-all'] });
     const history: HistoryEvent[] = [{ index: 0, time: 2e9, process: 0, type: 'invoke', f: 'get', value: null }];
     const results = { a: { verdict: 'invalid', findings: [{ rule: 'x', message: 'wrong', events: [0] }] } } as const;
     const noteOf = (isDurabilityAssumed: boolean, beganAtMs: number): string | undefined => {

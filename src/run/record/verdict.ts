@@ -81,6 +81,8 @@ interface VerdictInput {
   /** See `nextStepsOf`. */
   readonly scenarioBase?: string | undefined;
   readonly remarks: readonly string[];
+  /** Further remarks, if the run passes. */
+  readonly remarksOfPass?: readonly string[];
   /** Only for real processes, if the machine reports it. */
   readonly cpu?: CpuUse | undefined;
   readonly starvation?: RunVerdict['starvation'];
@@ -117,6 +119,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
   }
+  if (outcome === 'pass') added.push(...(input.remarksOfPass ?? []));
   if (loadEnd !== undefined && outcome === 'violation') added.push(`the load ended early: ${loadEnd.reason}`);
   // The remarks of a run that is checked again have them already.
   const remarks = [...input.remarks, ...added.filter((text) => !input.remarks.join().includes(text))];
@@ -181,14 +184,14 @@ function durabilityRemarks(first: Finding | undefined, { isDurabilityAssumed, fa
 function listFindings(results: Results, outcome: Outcome, { plan, faults }: VerdictInput): Pick<RunSummary, 'findings' | 'unmatched'> {
   const findings = distinctFindings(results, plan).filter((finding) => outcome === 'violation' || isKnown(finding));
   // Such a run lacks the faults that a known bug may need, so it does not suggest that the bug is fixed.
-  const lacksFaults = faults.length === 0 || plan.isShrunk === true || plan.aims?.only !== undefined;
+  const lacksFaults = faults.length === 0 || plan.isShrunk === true || plan.aims?.kind === 'sequence';
   const unmatched = outcome === 'broken' || lacksFaults ? [] : unmatchedKnown(plan.known ?? [], findings);
   return { ...(findings.length > 0 && { findings }), ...(unmatched.length > 0 && { unmatched }) };
 }
 
 function figuresOf(input: VerdictInput, results: VerdictInput['results']): RunFigures {
   const { plan, cpu, scenarios = [], earlierFigures } = input;
-  const liftsRate = plan.aims?.allowsFullSpeed === true && plan.aims.only === undefined;
+  const liftsRate = plan.aims?.allowsFullSpeed === true && plan.aims.kind === 'rounds';
   const atFullSpeed = liftsRate ? scenarios.find(({ scenario }) => scenario === fullSpeed.name)?.spans : undefined;
   const background = new Set(plan.faults.flatMap(({ id, kind }) => (kind === 'delay' && isBackgroundLatency(plan, id) ? [id] : [])));
   const figures = measureRun({ ...input, results, ratePerSecond: plan.load.ratePerSecond, atFullSpeed, background });

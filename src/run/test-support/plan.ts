@@ -2,7 +2,7 @@ import type { Plan } from '../../core/index.ts';
 
 /** A valid plan. */
 export const raftSmokePlan: Plan = {
-  format: 1,
+  format: 2,
   build: 'test',
   name: 'smoke',
   seed: 1,

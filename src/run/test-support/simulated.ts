@@ -4,7 +4,7 @@ import { type SimulatedRun, simulateRun } from '../simulated-run.ts';
 
 /** Three seconds of load on three nodes, then a majority phase without stops. There are no faults except those that a test adds. */
 export const simulatedPlan: Plan = {
-  format: 1,
+  format: 2,
   build: 'test',
   name: 'simulated',
   seed: 7,

@@ -17,7 +17,7 @@ it.each([
   const run: ScriptedRun = new ScriptedRun({
     faults: ['partition-isolate'],
     services: [db, api, worker],
-    aims: { outagesMs: [5500], stallsMs },
+    aims: { groups: ['application'], outagesMs: [5500], stallsMs },
     view: { links: () => [link(api, db, hasTimedOut() ? { gaveUpAtMs: run.nowMs, abandonedAtMs: run.nowMs } : {}), link(worker, db)] },
   });
   expect(run.playFirst(repeatedStalls)).toEqual(['partition db lasting']);
@@ -35,7 +35,7 @@ it.each([
   const run: ScriptedRun = new ScriptedRun({
     faults: ['partition-isolate'],
     services: [db, api],
-    aims: { outagesMs: [5500], stallsMs: 5000 },
+    aims: { groups: ['application'], outagesMs: [5500], stallsMs: 5000 },
     view: { links: () => [link(api, db, { gaveUpAtMs: run.nowMs, abandonedAtMs: abandonedAtMs() })] },
   });
   run.playFirst(repeatedStalls);
@@ -44,6 +44,6 @@ it.each([
 });
 
 it('has no place if no service calls another', () => {
-  const run = new ScriptedRun({ faults: ['partition-isolate'], services: [db], aims: { outagesMs: [5500] } });
+  const run = new ScriptedRun({ faults: ['partition-isolate'], services: [db], aims: { groups: ['application'], outagesMs: [5500] } });
   expect(run.runner.placesOf(repeatedStalls)).toEqual([]);
 });

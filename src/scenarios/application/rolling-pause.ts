@@ -52,7 +52,7 @@ export const rollingPause: FullScenario<Place> = {
       test: 'rolling pauses',
       place: service.name,
       lack: `no replica of ${service.name} was paused just before another one resumed`,
-      advice: view.plan.aims?.intervalMs === undefined ? 'Raise the time limit' : 'Remove `nemesis.interval`',
+      advice: view.agenda?.profile === 'paced' ? 'Remove `nemesis.interval`' : 'Raise the time limit',
     };
     const pauses = view.effectiveFaults('pause').filter(({ targets }) => isAnyOf(targets, service));
     const proof = pauses.find((pause, index) => overlaps(pauses[index - 1], pause));

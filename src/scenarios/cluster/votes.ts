@@ -8,7 +8,7 @@ const BURST_WRITES = 25;
 export const splitVote: FullScenario<ServiceView> = {
   name: 'split-vote',
   description:
-    'The links between the followers of a partitioned leader are held until they compete as candidates, and are slow afterwards. From edition 2 on, each of two rivals then reaches only half of the other followers. Shows nodes that vote twice or miscount votes.',
+    'The links between the followers of a partitioned leader are held until they compete as candidates, and are slow afterwards. In a cluster without services, each of two rivals then reaches only half of the other followers. Shows nodes that vote twice or miscount votes.',
   situation: 'two followers have sent messages to the others, and none has arrived',
   uses: ['partition', 'hold', 'delay'],
   needs: ['failover'],

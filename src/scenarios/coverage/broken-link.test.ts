@@ -20,8 +20,12 @@ it('requires nothing of a quiet link, and loses no reply where none comes', () =
 });
 
 it.each([
-  { title: 'outlasts the backoff of a caller after a reset that met no request', aims: { isChecked: true }, waitsMs: [120, 3000, 120] },
-  { title: 'keeps the short waits in a plan of an earlier release', aims: {}, waitsMs: [120, 120, 120] },
+  {
+    title: 'outlasts the backoff of a caller after a reset that met no request',
+    aims: { checksRecovery: true },
+    waitsMs: [120, 3000, 120],
+  },
+  { title: 'keeps the short waits in a run without the checks of scenarios', aims: {}, waitsMs: [120, 120, 120] },
 ] as const)('$title', ({ aims, waitsMs }) => {
   const used = link(api, db);
   const run = new ScriptedRun({

@@ -113,7 +113,9 @@ function nextTrial(task: PointTask, { byPlace }: ScenarioPoints, view: FullScena
 function openTrials(task: PointTask, byPlace: ScenarioPoints['byPlace'], view: FullScenarioView): Trial[] {
   const { name, mayHold, canMeetCompaction, isUnderLoad } = task;
   const points = byPlace.get(name) ?? [];
-  const tried = [...(view.plan.aims?.triedPoints?.[name] ?? []), ...points.flatMap((point) => point.tried)];
+  const { aims } = view.plan;
+  const earlier = aims?.kind === 'sequence' ? aims.triedPoints?.[name] : undefined;
+  const tried = [...(earlier ?? []), ...points.flatMap((point) => point.tried)];
   const ofOtherTasks = [...byPlace].flatMap(([other, ofOther]) => (other === name ? [] : ofOther));
   const isOwn = (point: FilePoint): boolean => !ofOtherTasks.some(({ file }) => file === point.file);
   const firstOwnPoint = points.find(isOwn) ?? points[0];

@@ -34,7 +34,9 @@ export const overlappingTasks: FullScenario<FaultPlace> = {
   },
   unavailable({ fault }, view) {
     if (fault === undefined) return "If an operator's request may run beside others, declare it as a fault with `mayOverlap: true`";
-    const isUnasked = view.isAttached === true && view.plan.aims?.only?.isRequired !== true;
+    const { aims } = view.plan;
+    const isNamed = aims?.kind === 'sequence' && (aims.askedBy === 'name' || aims.askedBy === 'shrink');
+    const isUnasked = view.isAttached === true && !isNamed;
     return isUnasked ? 'It sends thousands of requests, so name it with --scenario for an attached cluster' : unlessAllowed(fault, view);
   },
   *run({ name: kind, service }, context) {

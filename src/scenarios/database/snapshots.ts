@@ -42,7 +42,7 @@ export const snapshotCatchUp: FullScenario<ServiceView> = {
   ...common,
   name: 'snapshot-catch-up',
   description:
-    'A leader is partitioned with unreplicated writes while the others compact their logs. It returns by a snapshot, and then gets the first chance to lead. If the cluster can spare another node, that one returns only then. Run alone in edition 2, the leader first returns after a brief absence. Shows what a snapshot lacks, conflicts that stay behind it, and gaps that are passed on.',
+    'A leader is partitioned with unreplicated writes while the others compact their logs. It returns by a snapshot, and then gets the first chance to lead. If the cluster can spare another node, that one returns only then. Run alone, the leader first returns after a brief absence. Shows what a snapshot lacks, conflicts that stay behind it, and gaps that are passed on.',
   situation: 'the node has missed dozens of writes and a delete, and installs a snapshot',
   uses: ['partition'],
   *run(service, context) {

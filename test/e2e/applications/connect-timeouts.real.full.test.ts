@@ -34,7 +34,6 @@ function run({ hasBug, fault = partition, ledger = {} }: Case, ...options: strin
   };
   const suite = {
     name: 'cut',
-    edition: 2,
     system: './system.yaml',
     rate: 20,
     timeLimit: '4s',
@@ -71,11 +70,6 @@ describe.runIf(possible === true)('a service that takes a connect timeout for a 
     expect(code, stdout + stderr).toBe(0);
     expect(stdout).toMatch(/^PASS .* under 1 fault\n/m);
     expect(stdout).not.toContain('connect timeouts');
-  });
-
-  it('still passes in edition 1, whose proxies accept the connection', async () => {
-    const { code, stdout, stderr } = await run({ hasBug: true }, '--world', 'namespaces', '--edition', '1');
-    expect(code, stdout + stderr).toBe(0);
   });
 });
 

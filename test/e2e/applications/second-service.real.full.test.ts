@@ -196,7 +196,9 @@ describe('in simulation', () => {
         attempt: (_n, { f }, _i, done) => void clock.timer(1, () => done({ type: 'ok', value: f === 'read' ? null : undefined })), abandon() {}, close() {} })`;
       const writtenNodes = async (more: string) => {
         const b = `replicas: 2, status: '/', converged: ['node'], ${client}, ${more}`;
-        const run = await simulate(b, { top: '', suite: { ...suite, edition: 1, workload: 'register' } });
+        // A finding that is not known gets one more write after the deadline.
+        const known = [{ checker: 'liveness', reason: 'the nodes stay apart' }];
+        const run = await simulate(b, { top: '', suite: { ...suite, known, workload: 'register' } });
         const lines = run.read('history.jsonl').trimEnd().split('\n');
         const events = lines.map((line) => JSON.parse(line));
         const phaseAt = (name: string) => events.findIndex(({ f, value }) => f === 'phase' && value.name === name);

@@ -83,9 +83,9 @@ describe('a scenario that is known to be skipped', () => {
     expect(code, stdout).toBe(0);
   });
 
-  it('has its cluster in edition 1, with the same result', async () => {
+  it('has its cluster if it is named, with the same result', async () => {
     const [without] = (await summaryOf(...skipped, '--world', 'simulated')).runs;
-    const [withCluster] = (await summaryOf(...skipped, '--world', 'simulated', '--edition', '1')).runs;
+    const [withCluster] = (await summaryOf(...skipped.with(1, 'full-speed'), '--world', 'simulated')).runs;
     expect(withCluster?.ops.ok).toBeGreaterThan(0);
     expect(withCluster?.scenarios).toEqual(without?.scenarios);
   });

@@ -1,11 +1,11 @@
-/** How a simulated search of edition 2 spends its seeds. */
+/** How a simulated search spends its seeds. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { drawPlan, type Fixed } from '../../../src/campaign/index.ts';
 import { cheapFirst } from '../../../src/campaign/sim/cheap-first.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
-import type { CampaignSummary } from '../../../src/core/index.ts';
+import { type CampaignSummary, sequenceOf, soleScenarioOf } from '../../../src/core/index.ts';
 import { withScenarioSequence } from '../../../src/run/index.ts';
 import { makeFolder } from '../../support/resources.ts';
 import { runCli } from '../support/cli.ts';
@@ -27,19 +27,19 @@ async function drawerOf(flags: object, fixed: Fixed = {}) {
 it('gives successive seeds different scenarios, whatever bug is planted', async () => {
   const seeds = Array.from({ length: 20 }, (_, i) => 1000 + 2 * i);
   const [correct, buggy] = [await drawerOf({}), await drawerOf({ bug: ['stale-read'] })];
-  const names = seeds.map((seed) => correct(seed).plan.aims?.only?.name);
+  const names = seeds.map((seed) => soleScenarioOf(correct(seed).plan)?.name);
   expect(new Set(names).size).toBe(seeds.length);
-  expect(seeds.map((seed) => buggy(seed).plan.aims?.only?.name)).toEqual(names);
+  expect(seeds.map((seed) => soleScenarioOf(buggy(seed).plan)?.name)).toEqual(names);
 });
 
 it('keeps the time limit and the rate that the user has given', async () => {
   const draw = await drawerOf({ timeLimit: '12s', rate: 150 }, { timeLimitMs: 12_000, ratePerSecond: 150 });
-  expect(draw(2).plan).toMatchObject({ aims: { only: {} }, phases: { safetyMs: 12_000 }, load: { ratePerSecond: 150 } });
+  expect(draw(2).plan).toMatchObject({ aims: { askedBy: 'search' }, phases: { safetyMs: 12_000 }, load: { ratePerSecond: 150 } });
 });
 
 it('draws no scenario that is known to be skipped', async () => {
   const draw = await drawerOf({ rate: 50 }, { ratePerSecond: 50 });
-  const names = Array.from({ length: 110 }, (_, i) => draw(2 * i).plan.aims?.only?.name);
+  const names = Array.from({ length: 110 }, (_, i) => soleScenarioOf(draw(2 * i).plan)?.name);
   expect(names).toContain('system-faults');
   expect(names).not.toContain('full-speed');
 });
@@ -56,7 +56,7 @@ it('leaves only short runs of a built-in system to the main thread', async () =>
 
 it('lets shrink make an ordinary run of one scenario from such a seed', async () => {
   const { plan, system } = (await drawerOf({}))(2);
-  expect(plan.aims?.drawnFrom).toContain('fresh-commit');
+  expect(sequenceOf(plan)?.drawnFrom).toContain('fresh-commit');
   expect(withScenarioSequence(plan, [{ name: 'fresh-commit' }], system)?.aims).not.toHaveProperty('drawnFrom');
 });
 
@@ -73,7 +73,7 @@ it('names the scenarios that no seed has triggered, and lists its seeds in order
 });
 
 it('tries cheap seeds before the whole run of a suite, and reports the same one with any number of jobs', async () => {
-  writeFileSync(join(folder.path, 'suite.yaml'), 'name: own\nedition: 2\nsystem: raft\nworkload: kv\nnemesis: { scenarios: true }\n');
+  writeFileSync(join(folder.path, 'suite.yaml'), 'name: own\nsystem: raft\nworkload: kv\nnemesis: { scenarios: true }\n');
   const search = (...more: string[]) => summaryOf('sim', 'suite.yaml', '--bug', 'stale-read', '--seeds', '1..20', ...more);
   const [{ runs }, withThree] = [await search(), await search('--jobs', '3')];
   expect(runs).toMatchObject([{ outcome: 'violation' }]);

@@ -15,7 +15,6 @@ const cli = (...args: string[]) => runBuilt(folder.path, ...args);
 const writeSuite = (text: string) => writeFileSync(join(folder.path, 'gate.yaml'), text);
 
 const suite = `name: gate
-edition: 2
 system: raft
 nodes: 3
 workload: { name: kv, keys: 3 }

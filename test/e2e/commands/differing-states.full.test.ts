@@ -10,8 +10,7 @@ import { makeFolder, runBuilt } from '../support/cli.ts';
 const folder = makeFolder();
 afterAll(() => folder.remove());
 
-// In edition 2, every node is asked for snapshots throughout.
-const scenario = ['--scenario', 'snapshot-catch-up', '--edition', '1'];
+const scenario = ['--scenario', 'snapshot-catch-up'];
 const args = ['run', '--world', 'simulated', '--bug', 'snapshot-without-sessions', ...scenario, '--seed', '1'];
 
 function findingIn({ results }: RunVerdict): Finding {

@@ -56,14 +56,10 @@ it('does not list a scenario as not tested if a later seed has triggered it', as
   expect(notTested).not.toContain('change-in-partition');
 });
 
-it('judges the further runs of a simulated budget like varied seeds, but only in edition 2', async () => {
-  const areVaried = async (edition: string) => {
-    // Nearly every run shows the bug, so `--bail` ends the search.
-    const search = ['--world', 'simulated', '--budget', '1h', '--bug', 'stale-read', '--bail', '2', '--time-limit', '5s'];
-    const args = ['run', 'store/faultline.yaml', '--grep', 'faults', '--edition', edition, ...search, '--reporter', 'json'];
-    const { runs }: CampaignSummary = JSON.parse((await runCli(folder.path, ...args)).stdout);
-    return runs.slice(0, 2).map(({ figures }) => figures?.varied !== undefined);
-  };
-  expect(await areVaried('2')).toEqual([false, true]);
-  expect(await areVaried('1')).toEqual([false, false]);
+it('judges the further runs of a simulated budget like varied seeds', async () => {
+  // Nearly every run shows the bug, so `--bail` ends the search.
+  const search = ['--world', 'simulated', '--budget', '1h', '--bug', 'stale-read', '--bail', '2', '--time-limit', '5s'];
+  const args = ['run', 'store/faultline.yaml', '--grep', 'faults', ...search, '--reporter', 'json'];
+  const { runs }: CampaignSummary = JSON.parse((await runCli(folder.path, ...args)).stdout);
+  expect(runs.slice(0, 2).map(({ figures }) => figures?.varied !== undefined)).toEqual([false, true]);
 });

@@ -4,7 +4,6 @@ import { join, resolve } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
-import { newestEdition } from '../../../src/core/index.ts';
 import { systemOf } from '../../../src/run/index.ts';
 import { makeFolder, runCli } from '../support/cli.ts';
 import { turnOnBaseline, turnOnStatus } from '../support/init.ts';
@@ -42,9 +41,10 @@ it.each([
   ['faultline.yaml', []],
   ['faultline/suite.yaml', ['--own', '--speaks', 'http']],
   ['faultline/suite.yaml', ['--own', '--speaks', 'command']],
-])('writes the newest edition into %s with %j', async (suite, flags) => {
-  const { entries } = await load(join(await initProject(...flags), suite));
-  expect(new Set(entries.map(({ edition }) => edition))).toEqual(new Set([newestEdition]));
+])('writes no edition into %s with %j', async (suite, flags) => {
+  const file = join(await initProject(...flags), suite);
+  expect((await load(file)).entries).not.toEqual([]);
+  expect(readFileSync(file, 'utf8')).not.toContain('edition');
 });
 
 it('builds the system before the suite, and has no baseline until that is turned on', async () => {

@@ -37,7 +37,7 @@ async function expectFoundAlone(violation: CliResult): Promise<string> {
   expect(alone.code, alone.stdout + alone.stderr).toBe(1);
   expect(alone.stdout).not.toMatch(/run alone|of \d+ runs/);
   const { system, workload, checkers, world } = before;
-  expect(latestPlan()).toMatchObject({ system, workload, checkers, world, aims: { only: { name: 'lonely' } } });
+  expect(latestPlan()).toMatchObject({ system, workload, checkers, world, aims: { turns: [{ name: 'lonely' }] } });
   expect(latestPlan().known).toEqual(before.known);
   return command;
 }

@@ -10,7 +10,7 @@ const BARE_FAULT_ID = /(?<!\((?:f\d+, )*)\bf\d+\b(?! \()/g;
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
-const gated = { name: 'gated', edition: 2, defaults: { system: 'raft', workload: 'kv' }, gate: { p99: '1ms', minOk: 10 } };
+const gated = { name: 'gated', defaults: { system: 'raft', workload: 'kv' }, gate: { p99: '1ms', minOk: 10 } };
 writeFileSync(join(folder.path, 'gated.yaml'), JSON.stringify(gated));
 
 it.each([

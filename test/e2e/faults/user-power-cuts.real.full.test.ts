@@ -46,7 +46,7 @@ function writeStore({ sync = FSYNC, atStart = '', fields = '' }: Store, suite: o
     const asked = JSON.parse(decodeURIComponent(request.url.slice(1)));
     if (asked.f === 'write') { fs.writeSync(log, '<' + JSON.stringify(asked.key) + '=' + JSON.stringify(asked.value) + '>'); ${sync}; }`;
   const system = { atStart: recovery, atOperation, fields: `durable: true, operations: ['read', 'write'], ${fields}` };
-  const usual = { edition: 2, nemesis: { scenarios: true }, timeLimit: '10s', rate: 40, attemptTimeout: '20s', operationTimeout: '20s' };
+  const usual = { nemesis: { scenarios: true }, timeLimit: '10s', rate: 40, attemptTimeout: '20s', operationTimeout: '20s' };
   writeSmallSystem(project.folder, 'store', system, { ...usual, ...suite });
   return 'store.yaml';
 }
@@ -94,11 +94,9 @@ describe.skipIf(possible !== true)('a default run of an ordinary user', () => {
     ]);
   });
 
-  it('has no power cuts in edition 1, and refuses them', async () => {
-    const suite = writeQuickStore({ sync: '' }, { edition: 1 });
-    const verdict = await runOnce(suite);
-    expect([verdict.outcome, hasCutPower(verdict)]).toEqual(['pass', false]);
-    expect((await project.faultline('run', suite, '--nemesis', 'power-cut')).all).toContain('need --world namespaces or root');
+  it('has its power cuts even if the suite asks for edition 1', async () => {
+    const verdict = await runOnce(writeQuickStore({ sync: '' }, { edition: 1 }));
+    expect([verdict.outcome, hasCutPower(verdict)]).toEqual(['violation', true]);
   });
 
   it('leaves the user, the network and the capabilities of programs as they are', async () => {
@@ -107,11 +105,13 @@ describe.skipIf(possible !== true)('a default run of an ordinary user', () => {
     const commandOf = (name: string): string => JSON.stringify({ file: 'sh', args: ['-c', print(name)] });
     const fields = `version: () => (${commandOf('version')}), setUp: ({ node }, cluster) => cluster.run(node, ${commandOf('set-up')}),`;
     const suite = writeQuickStore({ atStart: `run('sh', ['-c', ${JSON.stringify(print('node'))}])`, fields });
-    const seenWith = async (edition: string) => {
-      const verdict = await runOnce(suite, '--edition', edition);
+    const seenWith = async (...options: string[]) => {
+      const verdict = await runOnce(suite, ...options);
       return { hasCutPower: hasCutPower(verdict), seen: ['node', 'version', 'set-up'].map((name) => project.read(name)) };
     };
-    expect(await seenWith('2')).toEqual({ ...(await seenWith('1')), hasCutPower: true });
+    const onPlainDisks = await seenWith('--nemesis', 'pause');
+    expect(onPlainDisks.hasCutPower).toBe(false);
+    expect(await seenWith()).toEqual({ ...onPlainDisks, hasCutPower: true });
   });
 
   it.each([

@@ -14,13 +14,13 @@ describe('the default run of a cluster', () => {
   });
 
   it.each(['1', '2', '3'])('leaves out the node that a false `whoServes` needs, with seed %s', async (seed) => {
-    const { verdict, plan } = await systems.simulate(systems.replicas('none', 'whoServes: majority,'), '--seed', seed, '--edition', '1');
+    const { verdict, plan } = await systems.simulate(systems.replicas('none', 'whoServes: majority,'), '--seed', seed, '--nemesis', 'kill');
     expect(plan.core?.stops).toEqual([{ node: 'n1', how: 'dead' }]);
     expect(verdict.results['liveness']?.findings.map(({ rule }) => rule)).toEqual(['core-stuck']);
   });
 
   // A scenario may meet that node before the majority phase does.
-  it.each(['1', '2', '3'])('names the node that a false `whoServes` needs in edition 2, with seed %s', async (seed) => {
+  it.each(['1', '2', '3'])('names the node that a false `whoServes` needs, with seed %s', async (seed) => {
     const { verdict } = await systems.simulate(systems.replicas('none', 'whoServes: majority,'), '--seed', seed);
     const message = expect.stringMatching(/^The majority \(n2, n3; n1 (dead|cut off)\)/);
     expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'core-stuck', message }]);

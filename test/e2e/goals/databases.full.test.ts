@@ -2,9 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { deepSeedOf, drawPlan } from '../../../src/campaign/index.ts';
+import { drawPlan } from '../../../src/campaign/index.ts';
 import { planCampaign } from '../../../src/cli/options/plan-runs.ts';
 import { subjectWithoutPlans } from '../../../src/cli/options/subject.ts';
+import { hasAllScenarios, hasGroup, soleScenarioOf } from '../../../src/core/index.ts';
 import { simulateRun } from '../../../src/run/index.ts';
 import { registry } from '../../../src/scenarios/index.ts';
 import { runCli } from '../support/cli.ts';
@@ -60,23 +61,16 @@ it('lagging-voter shows clients a vote and an entry that a follower had not sync
   expect(await once('lagging-voter', ...options, '--bug', 'ack-before-fsync')).toMatchObject({ code: 1 });
 });
 
-// Edition 2 starts the late voter again, so the next attempt runs to its end.
-it.each([
-  ['1', 'inconclusive'],
-  ['2', 'pass'],
-])(
-  'lagging-voter lets the new leader return while a restarted voter still has time to become ready (edition %s)',
-  async (edition, outcome) => {
-    const hangsOnce = 'simulate: (launch) => Object.assign(raft.simulate(launch), launch.boot === 2 && { start() {} })';
-    const options = ['--nodes', '3', '--rate', '20', '--edition', edition];
-    const { verdict, plan } = await once('lagging-voter', '--system', raftWith('hangs-once', hangsOnce), ...options);
-    const crashIndex = verdict.faults.findIndex(({ kind }) => kind === 'power-cut');
-    const [crash, newLeaderCut] = verdict.faults.slice(crashIndex);
-    expect(newLeaderCut).toMatchObject({ kind: 'partition' });
-    expect(newLeaderCut?.endedAtMs).toBeLessThan((crash?.beganAtMs ?? 0) + plan.phases.readyTimeoutMs);
-    expect(verdict.outcome).toBe(outcome);
-  },
-);
+it('lagging-voter lets the new leader return while a restarted voter still has time to become ready', async () => {
+  const hangsOnce = 'simulate: (launch) => Object.assign(raft.simulate(launch), launch.boot === 2 && { start() {} })';
+  const options = ['--nodes', '3', '--rate', '20'];
+  const { verdict, plan } = await once('lagging-voter', '--system', raftWith('hangs-once', hangsOnce), ...options);
+  const crashIndex = verdict.faults.findIndex(({ kind }) => kind === 'power-cut');
+  const [crash, newLeaderCut] = verdict.faults.slice(crashIndex);
+  expect(newLeaderCut).toMatchObject({ kind: 'partition' });
+  expect(newLeaderCut?.endedAtMs).toBeLessThan((crash?.beganAtMs ?? 0) + plan.phases.readyTimeoutMs);
+  expect(verdict.outcome).toBe('pass');
+});
 
 it('unsynced-ack shows the clients of one node a write that was not synced', async () => {
   const options = ['--nodes', '1', '--checkers', 'linearizability'];
@@ -169,7 +163,7 @@ it('a suite that names its faults keeps its scenarios, and says so', async () =>
     nemesis: { scenarios: true, faults: ['partition-leader', 'kill'] },
   };
   const run = await simulate(write('named.yaml', JSON.stringify(suite)));
-  expect(run.plan.aims).not.toHaveProperty('databaseScenarios');
+  expect(run.plan.aims?.agenda.groups).not.toContain('database');
   expect(run.stdout).toMatch(/not tested +the scenarios for databases/);
 });
 
@@ -178,51 +172,19 @@ const ofClusters = registry.filter(({ group }) => group === 'failover' || group 
 
 const needOwnSeeds = ofClusters.filter(({ ownSeedMs }) => ownSeedMs !== undefined).map(({ scenario }) => scenario.name);
 
-it('in edition 1, the second run of a budget on real processes has all scenarios', async () => {
-  const { more } = await planCampaign([], { ...budgetFlags, edition: 1 }, {});
-  expect(more?.next().value?.expansion.plan.aims?.databaseScenarios).toBe('all');
-});
-
-it('in edition 2, the run with all scenarios follows those that need a seed of their own', async () => {
+it('the run with all scenarios follows those that need a seed of their own', async () => {
   const { more } = await planCampaign([], budgetFlags, {});
-  const drawn = Array.from({ length: needOwnSeeds.length + 1 }, () => more?.next().value?.expansion.plan.aims);
-  const [shared] = drawn.filter((aims) => !needOwnSeeds.includes(aims?.only?.name ?? ''));
-  expect(shared?.only).toBeUndefined();
-  expect(shared?.databaseScenarios).toBe('all');
+  const drawn = Array.from({ length: needOwnSeeds.length + 1 }, () => more?.next().value?.expansion.plan ?? expect.fail());
+  const [shared] = drawn.filter((plan) => !needOwnSeeds.includes(soleScenarioOf(plan)?.name ?? ''));
+  expect(shared?.aims?.kind).toBe('rounds');
+  expect(shared?.aims && hasAllScenarios(shared.aims.agenda)).toBe(true);
 });
 
-it('in edition 1, the second run of a simulated budget has each scenario and each fault of the system', async () => {
-  const { more } = await planCampaign([], { ...budgetFlags, world: 'simulated', edition: 1 }, {});
-  const second = more?.next().value ?? undefined;
-  expect(second?.expansion.plan.aims?.databaseScenarios).toBe('all');
-  // A budget draws its first seed, so the run is that of a budget which has drawn 1.
-  const seed = `${deepSeedOf(1, 1, 'whole-runs')}`;
-  const { code, verdict } = await systems.run(
-    '--world',
-    'simulated',
-    '--edition',
-    '1',
-    '--explore',
-    'deep',
-    '--nodes',
-    '5',
-    '--seed',
-    seed,
-  );
-  expect(code).toBe(0);
-  const attempted = (verdict.scenarios ?? []).filter(({ spans }) => spans.length > 0).map(({ scenario }) => scenario);
-  const wanted = ofClusters.filter(({ since = 0 }) => since <= 1).map(({ scenario }) => scenario.name);
-  expect(attempted).toEqual(expect.arrayContaining(wanted));
-  expect(verdict.faults.map(({ kind }) => kind)).toEqual(
-    expect.arrayContaining(Object.keys(second?.expansion.system.catalog.faults ?? {})),
-  );
-});
-
-it('in edition 2, the seeds of a simulated search attempt each scenario and each fault of the system', async () => {
+it('the seeds of a simulated search attempt each scenario and each fault of the system', async () => {
   const { entries, systems: known } = await subjectWithoutPlans(undefined, { bug: [], nodes: 5 }, 'simulated');
   const seeds = Array.from({ length: 4 * ofClusters.length }, (_, i) => 2 * i);
   const drawn = entries.flatMap((entry) => seeds.map((seed) => drawPlan(entry, seed, 'deep', { nodeCount: 5 }, known)));
-  const oneOfEach = new Map(drawn.map((expansion) => [expansion.plan.aims?.only?.name, expansion]));
+  const oneOfEach = new Map(drawn.map((expansion) => [soleScenarioOf(expansion.plan)?.name, expansion]));
   const verdicts = [...oneOfEach.values()].map((expansion) => simulateRun({ expansion, reproduce: () => '' }).verdict);
   expect(new Set(verdicts.map(({ outcome }) => outcome))).toEqual(new Set(['pass']));
   const attempted = verdicts.flatMap(({ scenarios = [] }) => scenarios.filter(({ spans }) => spans.length > 0));
@@ -235,12 +197,9 @@ it('in edition 2, the seeds of a simulated search attempt each scenario and each
   );
 });
 
-it.each(['random', 'swarm'] as const)('with %s, an entry with an older baseline keeps the load that was measured', async (strategy) => {
+it.each(['random', 'swarm'] as const)('with %s, the clients of transactions share their keys', async (strategy) => {
   const { entries, systems: known } = await subjectWithoutPlans('smoke', { bug: [], workload: 'list-append' }, 'simulated');
-  const both = entries.flatMap((entry) => [entry, { ...entry, edition: 0 as const }]);
-  const [fresh, measured] = both.map((entry) => drawPlan(entry, 1, strategy, { workload: 'list-append' }, known).plan);
-  expect(fresh?.workload).toHaveProperty('changesPerKey');
-  expect(fresh?.aims?.databaseScenarios).toBe(strategy === 'random' ? 'default' : undefined);
-  expect(measured?.workload).not.toHaveProperty('changesPerKey');
-  expect(measured?.aims?.databaseScenarios).toBeUndefined();
+  const { plan } = drawPlan(entries[0] ?? expect.fail(), 1, strategy, { workload: 'list-append' }, known);
+  expect(plan.workload).toHaveProperty('changesPerKey');
+  expect(hasGroup(plan, 'database')).toBe(strategy === 'random');
 });

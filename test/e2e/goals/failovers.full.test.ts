@@ -26,8 +26,8 @@ it.each(['longer-log-wins', 'late-votes-counted'])('finds %s in most runs', asyn
   expect(runs.filter(({ verdict }) => verdict.outcome === 'violation').length).toBeGreaterThanOrEqual(2);
 });
 
-it('varies the order of the scenarios within a budget of edition 1', async () => {
-  const runs = await Promise.all([5, 10, 15].map((seed) => simulate([], seed, 'deep', 1)));
+it('varies the order of the scenarios by seed', async () => {
+  const runs = await Promise.all([5, 10, 15].map((seed) => simulate([], seed)));
   const secondScenarios = runs.map(({ verdict }) => [...new Set(verdict.faults.map(({ scenario }) => scenario))][1]);
   expect(new Set(secondScenarios).size).toBeGreaterThan(1);
 });

@@ -9,11 +9,10 @@ import { parsePlan } from '../../../src/suite/index.ts';
 import { simulate } from './support/default-run.ts';
 
 it.each([
-  ['random', 1, 2],
-  ['deep', 5, 1],
-  ['deep', 6, 2],
-] as const)('passes correct nodes with %s and seed %i, and repeats the run from its stored plan', async (strategy, seed, edition) => {
-  const { verdict, plan } = await simulate([], seed, strategy, edition);
+  ['random', 1],
+  ['deep', 6],
+] as const)('passes correct nodes with %s and seed %i, and repeats the run from its stored plan', async (strategy, seed) => {
+  const { verdict, plan } = await simulate([], seed, strategy);
   expect(verdict.outcome).toBe('pass');
   expect(verdict.goals?.find(({ id }) => id === 'stale-leader-returns/cluster')).toHaveProperty('evidence');
   const stored = resolvePlan(parsePlan(JSON.stringify(plan), 'plan.json'));

@@ -58,11 +58,9 @@ describe('a server that stops taking writes after a scenario', () => {
 });
 
 describe('a scenario by its name', () => {
-  it.each([
-    ['1', ['deposed-leader partition']],
-    ['2', ['deposed-leader partition', 'deposed-leader log-compaction']],
-  ])('is repeated in edition %s, has no other fault but snapshots, and its stored plan gives the same run', async (edition, faults) => {
-    const { code, verdict } = await systems.simulate('raft', '--scenario', 'deposed-leader', '--edition', edition);
+  it('is repeated, has no other fault but snapshots, and its stored plan gives the same run', async () => {
+    const faults = ['deposed-leader partition', 'deposed-leader log-compaction'];
+    const { code, verdict } = await systems.simulate('raft', '--scenario', 'deposed-leader');
     expect(code).toBe(0);
     expect(new Set(verdict.faults.map(({ scenario, kind }) => `${scenario} ${kind}`))).toEqual(new Set(faults));
     expect(verdict.scenarios).toMatchObject([{ scenario: 'deposed-leader', state: 'tested' }]);

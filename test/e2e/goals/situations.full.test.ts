@@ -82,7 +82,6 @@ describe('a pass names the situation that cannot arise', () => {
   it('in mixed-faults with one fault', async () => {
     const suite = {
       name: 'one-fault',
-      edition: 2,
       system: 'raft',
       workload: 'kv',
       nemesis: { scenarios: ['mixed-faults'], faults: ['partition-leader'] },
@@ -136,10 +135,6 @@ describe('snapshots throughout', () => {
     expect(repeatedIn(await runAlone('third-leader', '--time-limit', '1s'))).toEqual([]);
   });
 
-  it('are not part of edition 1', async () => {
-    expect(repeatedIn(await runAlone('deposed-leader', '--edition', '1'))).toEqual([]);
-  });
-
   it('are repeated exactly by the stored plan', async () => {
     const { verdict, plan } = await runAlone('deposed-leader');
     writeFileSync(join(systems.folder, 'stored.json'), JSON.stringify(plan));
@@ -173,11 +168,6 @@ describe('a connected majority that elects nobody', () => {
     expect(await shrink(true)).toMatchObject({ after: before, isUnchanged: true, digest: verdict.digest });
   });
 
-  it('is not judged in edition 1', async () => {
-    const { verdict } = await runAlone('stale-leader-returns', '--nodes', '3', '--edition', '1', ...options);
-    expect(verdict.results['liveness']?.findings).toEqual([]);
-  });
-
   it('does not end the faults if the finding is known', async () => {
     const known = '{ checker: liveness, rule: core-stuck, reason: planted }';
     const { verdict, result } = await runAlone('stale-leader-returns', '--nodes', '3', '--time-limit', '40s', '--known', known, ...options);
@@ -194,7 +184,6 @@ describe('a correct system whose first failover takes longer than the run waits'
     const module = `import { raft } from '${raft}';\nexport default { ...raft, name: 'slow', timing: ${timing} };`;
     const suite = {
       name,
-      edition: 2,
       system: `./${name}.mjs`,
       nodes: 3,
       workload: 'kv',

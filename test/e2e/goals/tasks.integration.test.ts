@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { deepSeedOf } from '../../../src/campaign/index.ts';
 import { planSimulated } from '../../../src/cli/test-support/planning.ts';
 import { canUsePrivateMounts } from '../../../src/cluster/local/private-mounts.ts';
-import type { Plan } from '../../../src/core/index.ts';
+import { hasAllScenarios, hasGroup, type Plan, soleScenarioOf } from '../../../src/core/index.ts';
 import { runCli } from '../support/cli.ts';
 import { GoalSystems } from './support/systems.ts';
 
@@ -53,38 +53,32 @@ it('names the remedy of each scenario that could not run', async () => {
 });
 
 describe('a search on real processes', () => {
-  async function firstPlans(edition: 1 | 2, count: number, system = 'etcd'): Promise<(Plan | undefined)[]> {
-    const { more } = await planSimulated({ world: 'local', system, nodes: 3, budget: '10m', edition });
+  function databaseScenariosOf(plan: Plan | undefined) {
+    if (plan?.aims === undefined || !hasGroup(plan, 'database')) return undefined;
+    return hasAllScenarios(plan.aims.agenda) ? 'all' : 'default';
+  }
+
+  async function firstPlans(count: number, system = 'etcd'): Promise<(Plan | undefined)[]> {
+    const { more } = await planSimulated({ world: 'local', system, nodes: 3, budget: '10m' });
     return Array.from({ length: count }, () => more?.next().value?.expansion.plan);
   }
 
   it.skipIf(canUsePrivateMounts() !== true)('begins with both scenarios at their smallest batches, and then has all others', async () => {
-    const [overlaps, points, others] = await firstPlans(2, 3);
-    expect([overlaps?.aims?.only?.name, points?.aims?.only?.name]).toEqual(['overlapping-tasks', 'file-points']);
+    const [overlaps, points, others] = await firstPlans(3);
+    expect([overlaps, points].map((plan) => plan && soleScenarioOf(plan)?.name)).toEqual(['overlapping-tasks', 'file-points']);
     expect([overlaps, points].map((plan) => plan?.system.config['compactionBatchLimit'])).toEqual([1, 1]);
     expect([overlaps, points, others].map((plan) => plan?.aims?.watchesFiles)).toEqual([undefined, true, undefined]);
-    expect(others?.aims?.databaseScenarios).toBe('all');
+    expect(databaseScenariosOf(others)).toBe('all');
   });
 
-  it('has neither them, nor transfers, nor new settings in edition 1', async () => {
-    for (const plan of await firstPlans(1, 12)) {
-      expect(plan?.aims?.only).toBeUndefined();
-      expect(plan?.system.config).toMatchObject({ compactionBatchLimit: 0, backendBatchLimit: 0, strictReconfigCheck: false });
-      expect(JSON.stringify([plan?.aims, plan?.faults])).not.toContain('leadership-transfer');
-    }
-  });
-
-  it.each([
-    [1, false],
-    [2, true],
-  ] as const)('in edition %i, has a fault with `since: 2`: %s', async (edition, hasIt) => {
-    const plans = await firstPlans(edition, 6, 'ovsdb');
-    expect(JSON.stringify(plans.map((plan) => [plan?.aims?.scenarioFaults, plan?.faults])).includes('member-replacement')).toBe(hasIt);
+  it('has the changes of members of a shipped system', async () => {
+    const plans = await firstPlans(6, 'ovsdb');
+    expect(JSON.stringify(plans.map((plan) => [plan?.aims?.scenarioFaults, plan?.faults]))).toContain('member-replacement');
   });
 
   it('spends no seed on them if the system can have neither', async () => {
-    const plans = await firstPlans(2, 4, 'pysyncobj');
-    expect(plans.map((plan) => plan?.aims?.databaseScenarios)).toEqual(['all', 'default', undefined, 'all']);
+    const plans = await firstPlans(4, 'pysyncobj');
+    expect(plans.map(databaseScenariosOf)).toEqual(['all', 'default', undefined, 'all']);
   });
 
   it('has each seed once', () => {

@@ -88,7 +88,6 @@ export function writeTaskStore(folder: string, bug: Bug, suite: object = {}): st
     },`;
   const workload = { name: 'register', keys: 5, mix: { read: 70, write: 30 } };
   const usual = {
-    edition: 2,
     nemesis: { scenarios: true },
     timeLimit: undefined,
     workload,

@@ -19,7 +19,7 @@ import type { SimFlags, SubjectFlags } from '../../options/options.ts';
 import { exactGrepPattern, measureAnew, partOf, scenarioBaseCommand, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
 import { narrowedTo, narrowsToOne } from '../../options/scenario-entries.ts';
 import { rerunTemplate } from '../../options/shard.ts';
-import { markOldBaselines, simStrategiesOf, strategyOf } from '../../options/strategies.ts';
+import { simStrategiesOf, strategyOf } from '../../options/strategies.ts';
 import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, subjectWithoutPlans } from '../../options/subject.ts';
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { withRelativeDir } from '../../output/job-log.ts';
@@ -32,7 +32,7 @@ import { campaignSeeds, drawFirstSeed, seedsToRun } from './seeds.ts';
 export async function sim(suite: string | undefined, flags: SimFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
   const subject = await subjectWithoutPlans(suite, flags, 'simulated');
-  const entries = markOldBaselines(withoutResourceLimits(selectEntries(subject.entries, flags)), subject.systems, flags, 'simulated');
+  const entries = withoutResourceLimits(selectEntries(subject.entries, flags));
   requirePossibleFaults(subject, entries, flags, 'simulated');
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
   const askedSeeds = budgetMs === undefined ? campaignSeeds(entries, flags.seed) : drawFirstSeed();
@@ -80,7 +80,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     gated,
     definition,
     selection: selectionOf(definition, allSeeds),
-    ...defined({ shard, file: subject.file, passHint: subject.passHint, part: partOf(flags, '--seeds', [['--budget', flags.budget]]) }),
+    ...defined({ shard, file: subject.file, part: partOf(flags, '--seeds', [['--budget', flags.budget]]) }),
     rerun: rerunTemplate(`sim${ending} ${sameArguments(suite, flags, selected)}`),
     command: `npx faultline sim ${sameArguments(suite, flags, [...selected, ['--budget', flags.budget]])}${ending}`,
   };

@@ -21,8 +21,8 @@ Strategies of --explore:
   random   draws only the faults
   pct      like swarm, and gives the links random priorities
   deep     alternates between swarm and the scenarios, on three to five nodes (as \`run --budget\` does)
-Without --explore, seeds alternate between swarm and single scenarios (in edition 1, every fifth has all of a default run). A suite that
-asks for the scenarios runs unchanged with its first seed.
+Without --explore, seeds alternate between swarm and single scenarios. A suite that asks for the scenarios runs unchanged with its
+first seed.
 
 States of a fault: in-force (an effect was seen), idle (it had no effect), merged (another fault had already stopped its target),
 missing (it could not be applied). A seed is vacuous, and proves nothing, if more than half of its faults are idle or one is missing.

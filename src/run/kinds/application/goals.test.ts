@@ -5,14 +5,13 @@ import { kindOf } from '../index.ts';
 
 const when = { atMs: 0 };
 const drop = { id: 'f1', kind: 'drop', from: ['n1'], to: ['n2'], when } satisfies FaultStep;
-const application: Plan = { ...raftSmokePlan, edition: 2, system: { ...raftSmokePlan.system, services: [] }, faults: [drop] };
+const application: Plan = { ...raftSmokePlan, system: { ...raftSmokePlan.system, services: [] }, faults: [drop] };
 
 it.each<[string, Partial<Plan>, boolean]>([
   ['a drop of a whole link', {}, true],
   ['a ring', { faults: [{ id: 'f1', kind: 'partition', shape: 'ring', when }] }, true],
   ['a drop of some messages', { faults: [{ ...drop, probability: 0.5 }] }, false],
   ['a delay', { faults: [{ ...drop, kind: 'delay', latencyMs: 1 }] }, false],
-  ['edition 1', { edition: 1 }, false],
   ['a cluster', { system: raftSmokePlan.system }, false],
   ['the world namespaces', { world: 'namespaces' }, false],
   ['a simulation', { world: 'simulated' }, false],

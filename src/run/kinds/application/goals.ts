@@ -4,7 +4,6 @@ import {
   type FaultReport,
   type Goal,
   type History,
-  hasDefault,
   isClientEvent,
   isJsonObject,
   isQuery,
@@ -41,7 +40,7 @@ export function applicationGoals(plan: Plan, faults: readonly FaultReport[], his
 
 /** This goal exists only while it is open: the run had a cut, in a world whose proxies accept new connections during it. */
 export function connectTimeoutGoals(plan: Plan, faults: readonly FaultReport[]): Goal[] {
-  if (!hasDefault(plan, 'connect-timeouts') || worldNamed(plan.world).connectsTimeOut) return [];
+  if (worldNamed(plan.world).connectsTimeOut) return [];
   // The record of a ring or a bridge does not name its links.
   const isCut = (fault: FaultReport): boolean =>
     fault.kind === 'partition' || (fault.kind === 'drop' && linksCutBy(plan, fault).length > 0);

@@ -7,7 +7,6 @@ import { clientEventsIn, simulatedPlan } from '../../test-support/simulated.ts';
 
 const plan: Plan = {
   ...simulatedPlan,
-  edition: 2,
   load: { ...simulatedPlan.load, ratePerSecond: 30 },
   phases: { ...simulatedPlan.phases, safetyMs: 1500, coreMs: 2000, convergenceMs: 2000, finalReadsMs: 500 },
 };
@@ -73,12 +72,10 @@ describe('nodes that converge only after one more write', () => {
     expect(runWithHosts(chosen, { host: wokenByWrite(), fields: declared }).verdict.outcome).toBe('pass');
   });
 
-  it.each([
-    ['in edition 1', { edition: 1 }],
-    ['if the finding is known', { known: [{ checker: 'liveness', reason: 'filed' }] }],
-  ] as const)('get no write %s', (_, more) => {
+  it('get no write if the finding is known', () => {
+    const known = [{ checker: 'liveness', reason: 'filed' }];
     const fields = { tolerates: (kind: string) => kind !== 'restart' };
-    const run = runWithHosts({ ...untilEnd, ...more }, { host: wokenByWrite(), fields });
+    const run = runWithHosts({ ...untilEnd, known }, { host: wokenByWrite(), fields });
     expect(findingOf(run, 'no-convergence')?.message).not.toContain('write');
     expect(clientEventsIn(run.history, 'convergence')).toEqual([]);
   });

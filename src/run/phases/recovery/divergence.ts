@@ -2,17 +2,7 @@
  * Finds out more about nodes that have not agreed in time: whether one is stuck, and whether a write ends the difference. No verdict
  * depends on this. All clients must be idle.
  */
-import {
-  type CorePlan,
-  Deadline,
-  defined,
-  hasDefault,
-  type Ms,
-  type NodeId,
-  type Task,
-  waitMs,
-  whoServesWith,
-} from '../../../core/index.ts';
+import { type CorePlan, Deadline, defined, type Ms, type NodeId, type Task, waitMs, whoServesWith } from '../../../core/index.ts';
 import { knownReasonOf } from '../../../findings/index.ts';
 import type { Divergence, LivenessEvidence, WithDivergence } from '../evidence.ts';
 import { livenessOf } from '../liveness.ts';
@@ -51,7 +41,7 @@ function failsRun(run: Run, result: LivenessEvidence, rule: string): boolean {
 function* examine(run: Run, nodes: readonly NodeId[], bodies: StatusResponses, hasFailed: boolean): Task<Divergence> {
   const { plan, convergenceWrites: writes } = run;
   const stuck = run.watch.stuckNodes.first(nodes, run.nemesis.reports());
-  const mayWrite = hasDefault(plan, 'write-after-divergence') && writes.arePossible && !writes.areDeclared;
+  const mayWrite = writes.arePossible && !writes.areDeclared;
   const allAnswer = nodes.every((node) => bodies.get(node) !== undefined);
   const afterWriteMs = hasFailed && mayWrite && allAnswer ? yield* timeAgreementAfterWrite(run, nodes) : undefined;
   return afterWriteMs === undefined ? defined({ stuck }) : { afterWriteMs };

@@ -1,12 +1,11 @@
 import { drawPlan, type ExploreStrategy } from '../../../../src/campaign/index.ts';
 import { subjectWithoutPlans } from '../../../../src/cli/options/subject.ts';
-import { type Edition, newestEdition } from '../../../../src/core/index.ts';
 import { simulateRun } from '../../../../src/run/index.ts';
 
 /** Simulates the default run of the reference Raft, with these planted bugs. */
-export async function simulate(bug: string[], seed: number, strategy: ExploreStrategy = 'random', edition: Edition = newestEdition) {
+export async function simulate(bug: string[], seed: number, strategy: ExploreStrategy = 'random') {
   const { entries, systems } = await subjectWithoutPlans(undefined, { bug }, 'simulated');
-  const [expansion] = entries.map((entry) => drawPlan({ ...entry, edition }, seed, strategy, {}, systems));
+  const [expansion] = entries.map((entry) => drawPlan(entry, seed, strategy, {}, systems));
   if (expansion === undefined) throw new Error('expected an entry');
   return simulateRun({ expansion, reproduce: () => '' });
 }

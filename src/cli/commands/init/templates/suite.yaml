@@ -3,8 +3,6 @@
 # All keys are described in the schema above, and in workloads/suites/README.md of the package.
 # `npx faultline list` lists the systems, workloads, faults and checkers.
 name: @@name@@
-# The set of defaults. New defaults come with a new edition, which applies when you change this number.
-edition: 2
 
 # Limits for every run, besides "no violation". Exit code 1: a limit does not hold. Exit code 2: nothing could be measured.
 # They fit the settings below. `npx faultline sim` varies these after its first seed, and leaves out a limit that does not fit what it drew.

@@ -3,8 +3,6 @@
 # Tests your system under faults. The second entry is a control: it has a planted bug, which must be found.
 # All keys: docs/reference/suite.md. `npx faultline list faults` shows the faults.
 name: example
-# The set of defaults. New defaults come with a new edition, which applies when you change this number.
-edition: 2
 
 # A run fails if it has a violation, or if it misses one of these limits.
 gate:

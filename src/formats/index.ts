@@ -1,0 +1,1 @@
+export { migratePlan } from './plan.ts';
