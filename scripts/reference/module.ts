@@ -21,8 +21,8 @@ const parts: readonly (readonly [title: string, path: string, type: string])[] =
   ['Options of `sqlDatabase`', 'src/system/sql-database.ts', 'SqlDatabaseOptions'],
 ];
 
-/** Faultline sets these fields of a workload itself. */
-const derivedFields = ['invariants', 'lookups'];
+/** Faultline sets the first two, which are fields of a workload, itself. A fault's `since` has no effect. */
+const unlistedFields = ['invariants', 'lookups', 'since'];
 
 /** docs/reference/module.md: each group of fields with the comments of its type. */
 export function modulePage(): string {
@@ -51,6 +51,6 @@ function errorRows(): string[][] {
 }
 
 function memberRows(path: string, type: string): string[][] {
-  const members = membersOfInterface(path, type).filter(({ name }) => !derivedFields.includes(name));
+  const members = membersOfInterface(path, type).filter(({ name }) => !unlistedFields.includes(name));
   return members.map(({ signature, comment }) => [code(signature), comment]);
 }

@@ -19,6 +19,7 @@ export interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly required?: readonly string[];
   readonly description?: string;
+  readonly deprecated?: boolean;
   readonly definitions?: Readonly<Record<string, Schema>>;
 }
 

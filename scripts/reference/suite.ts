@@ -22,9 +22,8 @@ export function suitePage(): string {
 }
 
 function keyRows(suite: Schema): string[][] {
-  return Object.entries(schemaProperties(suite) ?? {}).flatMap(([key, schema]) =>
-    isSpelledOut(key) ? withInner(key, schema) : [row(key, schema)],
-  );
+  const keys = Object.entries(schemaProperties(suite) ?? {}).filter(([, { deprecated }]) => deprecated !== true);
+  return keys.flatMap(([key, schema]) => (isSpelledOut(key) ? withInner(key, schema) : [row(key, schema)]));
 }
 
 /** Whether the table has rows for the keys inside this key. `matrix`, `defaults` and `entries` only repeat the keys of an entry. */

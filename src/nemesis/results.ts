@@ -32,10 +32,25 @@ export interface ScenarioVerdict {
 
 type CaseStatus = PlaceStatus & { readonly of: ScenarioCase };
 
+/** The scenarios of a migrated plan may take other steps than they did, and so miss the bug for which the plan was kept. */
+const fixIsUnproven = goal(
+  {
+    what: 'a pass of this plan proves a fix',
+    test: 'the fix',
+    lack: 'the plan is of an earlier release, and its scenarios may take other steps now',
+    advice: "A pass of an earlier release's plan proves no fix: run it where the bug is, and keep the plan.json of that run",
+    required: false,
+    hasRemedy: true,
+    isShared: true,
+  },
+  false,
+);
+
 /** To be called at the end of the run. */
 export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const { run } = runner;
   const { aims } = run.plan;
+  const ofPlan = aims?.isMigrated === true ? [fixIsUnproven] : [];
   const statuses = runner.cases.flatMap((each) => finalStatuses(each, run).map((status) => ({ ...status, of: each })));
   const remarks = [...runner.remarks, ...scheduleRemarks(runner), ...lackingFaultRemarks(runner)];
   const sole = soleScenarioOf(run.plan);
@@ -46,8 +61,8 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
     return {
       goals:
         drawnFrom === undefined
-          ? [...goalsOfOne(sole, own), ...situationGoals(own, 'alone')]
-          : [...goalsOfDrawn(drawnFrom, own), ...situationGoals(own, 'among others')],
+          ? [...ofPlan, ...goalsOfOne(sole, own), ...situationGoals(own, 'alone')]
+          : [...ofPlan, ...goalsOfDrawn(drawnFrom, own), ...situationGoals(own, 'among others')],
       results: bestFirst.map(({ result }) => result),
       remarks,
     };
@@ -58,7 +73,7 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const listed = aims === undefined ? [] : statuses.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
   const wasInterrupted = runner.cases.some(({ attempts }) => attempts.some(({ result }) => result === undefined));
   return {
-    goals: [...goals, ...situationGoals(listed, 'among others'), ...longerOutageGoals(runner), ...leftOutGoals(runner)],
+    goals: [...ofPlan, ...goals, ...situationGoals(listed, 'among others'), ...longerOutageGoals(runner), ...leftOutGoals(runner)],
     results: [...listed.map(({ result }) => result), ...leftOutResults(runner)],
     remarks: run.hasViolation() || wasInterrupted ? remarks : [...remarks, ...moduleRemarks(listed)],
   };

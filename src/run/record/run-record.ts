@@ -55,9 +55,6 @@ import { logTimesOf } from './log-times.ts';
 import { type AskGate, buildVerdict, summarize } from './verdict.ts';
 import { buildReport } from './write-report.ts';
 
-const PROVES_NO_FIX =
-  'this pass proves no fix: the plan is of an earlier release, and its scenarios may take other steps now. Run it on the version with the bug, and keep the plan.json of that run if it fails';
-
 /** For each node. */
 const STATUSES_IN_MEMORY_MAX = 4096;
 
@@ -290,7 +287,6 @@ export class RunRecord {
         faults,
         goals: this.#goals,
         remarks,
-        remarksOfPass: plan.aims?.isMigrated === true ? [PROVES_NO_FIX] : [],
         ...ended,
         scenarios: this.#scenarios,
         service: outcome.service,

@@ -81,8 +81,6 @@ interface VerdictInput {
   /** See `nextStepsOf`. */
   readonly scenarioBase?: string | undefined;
   readonly remarks: readonly string[];
-  /** Further remarks, if the run passes. */
-  readonly remarksOfPass?: readonly string[];
   /** Only for real processes, if the machine reports it. */
   readonly cpu?: CpuUse | undefined;
   readonly starvation?: RunVerdict['starvation'];
@@ -119,7 +117,6 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
   }
-  if (outcome === 'pass') added.push(...(input.remarksOfPass ?? []));
   if (loadEnd !== undefined && outcome === 'violation') added.push(`the load ended early: ${loadEnd.reason}`);
   // The remarks of a run that is checked again have them already.
   const remarks = [...input.remarks, ...added.filter((text) => !input.remarks.join().includes(text))];

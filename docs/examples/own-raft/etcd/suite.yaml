@@ -1,6 +1,5 @@
 # yaml-language-server: $schema=../../../../workloads/suites/schema.json
 name: etcd-raft
-edition: 2
 system: ./system.mjs
 nodes: 3
 workload: { name: register, keys: 3 }

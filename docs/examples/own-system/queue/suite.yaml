@@ -1,6 +1,5 @@
 # yaml-language-server: $schema=../../../../workloads/suites/schema.json
 name: job-queue
-edition: 2
 
 defaults:
   system: ./system.mjs
