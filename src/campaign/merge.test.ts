@@ -93,7 +93,7 @@ describe('the merged result', () => {
     expect(() => mergeCampaigns(chooseCampaigns([limited(10, 5), limited(11, 5)]))).not.toThrow();
     const none = { latencyMs: [], recoveryMs: [], availabilityDuringFaults: [], cpuOfOthers: [], cpuWaiting: [] };
     const figures = { world: 'local', okCount: [1], ...none };
-    const ratios = { latency: 1.6, p99: 1.5, recovery: 2, ok: 0.8, availabilityDuringFaults: 0.95, named: [] };
+    const ratios = { latency: 1.6, p99: 1.5, recovery: 2, downtime: 1.5, ok: 0.8, availabilityDuringFaults: 0.95, named: [] };
     const compared = (minute: number, p99Ms: number) => {
       const entry = { name: 'kv', planned: { all: 2, here: 1 }, limits: { baseline: { file: `/${minute}/b.json`, ...ratios } } };
       return shard(minute, minute - 9, 2, { entries: [{ ...entry, baseline: { ...figures, p99Ms: [p99Ms] } }] });

@@ -1,6 +1,6 @@
 /** Checks campaigns that ran separately (shards of one campaign, or several campaigns) as one. */
 
-import { readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -11,18 +11,15 @@ import {
   exitCodes,
   type GatedEntry,
   type GateResult,
-  isJsonObject,
   type Outcome,
   orUndefined,
-  parseJson,
   type RunName,
   type RunSummary,
-  type RunVerdict,
   worstOutcome,
 } from '../core/index.ts';
 import { describeLimit, groupBy, plural, quote, RunList, type RunsBeyond } from '../report/index.ts';
 import { summarize, withCurrentNextSteps } from '../run/index.ts';
-import { runFiles, type StoredCampaign } from '../store/index.ts';
+import { readVerdict, runFiles, type StoredCampaign } from '../store/index.ts';
 import { type ChosenCampaigns, formatIndexRanges, nameShards, runKey } from './choose-campaigns.ts';
 import { checkCampaign, Gate, type GatedOutcome } from './gate/index.ts';
 import { CampaignTally, rulesOfSim } from './tally.ts';
@@ -242,10 +239,9 @@ function compareWithVerdict(
 ): { readonly run: RunSummary; readonly disagreement?: string } {
   if (run.dir === undefined) return { run };
   const file = join(run.dir, runFiles.verdict);
-  const text = orUndefined(() => readFileSync(file, 'utf8'));
   // Only the campaign's file was kept.
-  if (text === undefined) return { run };
-  const own = parse(text);
+  if (!existsSync(file)) return { run };
+  const own = readSummary(run.dir);
   if (own === undefined) return { run, disagreement: `${file} is no verdict: the outcome of the run is unknown` };
   const differing = fields.filter((name) => !isDeepStrictEqual(own[name], run[name]));
   if (differing.length === 0) return { run };
@@ -254,10 +250,12 @@ function compareWithVerdict(
   return { run: isWorse ? { ...own, dir: run.dir, reproduce: run.reproduce } : run, disagreement };
 }
 
-function parse(text: string): RunSummary | undefined {
-  const value = parseJson(text);
-  if (!isJsonObject(value) || value['format'] !== 1) return undefined;
-  return orUndefined(() => JSON.parse(JSON.stringify(summarize(value as unknown as RunVerdict))) as RunSummary);
+/** The summary as a campaign's file would have it. Undefined if the verdict cannot be read. */
+function readSummary(dir: string): RunSummary | undefined {
+  return orUndefined(() => {
+    const verdict = readVerdict(dir);
+    return verdict && (JSON.parse(JSON.stringify(summarize(verdict))) as RunSummary);
+  });
 }
 
 /**

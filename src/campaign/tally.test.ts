@@ -41,12 +41,6 @@ describe('a campaign', () => {
     expect(tallyOf(results).result(0).outcome).toBe('violation');
   });
 
-  it('cuts no reason of a run that has only their joined text', () => {
-    const checkers = { vacuity: { verdict: 'unknown', reason: 'the run proves nothing: n1 said "busy; later"' } } as const;
-    const run = { ...seedOf(3, 'inconclusive', { vacuous: true }).run, checkers };
-    expect(tallyOf([{ ...seedOf(3, 'inconclusive'), run }]).vacuous).toEqual([{ seed: 3, reason: 'n1 said "busy; later"' }]);
-  });
-
   it('names a few vacuous seeds, each with the shortest reason', () => {
     const reasons = ['fault f1 (kill) never became active: "busy; try later"', '3 of 4 faults met no traffic'];
     const reason = `the run proves nothing: ${reasons.join('; ')}`;

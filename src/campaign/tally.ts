@@ -113,10 +113,10 @@ function whyInconclusive({ checkers, note }: RunSummary): string {
   return name === undefined ? (note ?? 'it gave no reason') : `${name}: ${result?.reason ?? 'it gave no reason'}`;
 }
 
-/** The shortest of several reasons. A run of an earlier release has only their joined text, which stays whole. */
+/** The shortest of several reasons. */
 function whyVacuous({ checkers }: RunSummary): string {
-  const { reason: joined = 'it gave no reason', reasons = [joined.replace(/^the run proves nothing: /, '')] } = checkers['vacuity'] ?? {};
-  return reasons.reduce((shortest, reason) => (reason.length < shortest.length ? reason : shortest));
+  const { reason = 'it gave no reason', reasons = [reason] } = checkers['vacuity'] ?? {};
+  return reasons.reduce((shortest, each) => (each.length < shortest.length ? each : shortest));
 }
 
 /** The listed seeds, and how many more there are of that kind. */

@@ -149,8 +149,7 @@ export interface BaselineLimit {
   readonly latency: number;
   readonly p99: number;
   readonly recovery: number;
-  /** Absent in campaigns of earlier releases. */
-  readonly downtime?: number;
+  readonly downtime: number;
   readonly ok: number;
   readonly availabilityDuringFaults: number;
   /** The ratios that the suite names; the others are compared only if both sides have figures. */

@@ -44,7 +44,6 @@ export {
 } from './faults/description.ts';
 export * from './faults/kinds.ts';
 export * from './file-operation.ts';
-export * from './formats.ts';
 export * from './gate.ts';
 export * from './goal.ts';
 export { type HistoryReading, readingLines } from './history-reading.ts';

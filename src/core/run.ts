@@ -31,9 +31,9 @@ export interface RunSummary {
   >;
   readonly ops: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly faults: readonly FaultReport[];
-  /** What the run had to show, with the evidence. Absent in runs of earlier releases. `sim` keeps only those that seeds meet for each other. */
+  /** What the run had to show, with the evidence. `sim` keeps only those that seeds meet for each other. */
   readonly goals?: readonly Goal[];
-  /** Absent in runs of earlier releases. */
+  /** `sim` leaves them out for a seed that passed. */
   readonly scenarios?: readonly ScenarioResult[];
   /** Only for a run of a single scenario. */
   readonly onlyScenario?: ScenarioSelection;
@@ -112,6 +112,8 @@ export interface RunVerdict extends RunSummary {
   readonly durationMs: number;
   /** How long a simulated run took in real time. */
   readonly wallMs?: number;
+  readonly goals: readonly Goal[];
+  readonly scenarios: readonly ScenarioResult[];
   /** Each checker's whole result, by name. */
   readonly results: Readonly<Record<string, CheckerResult>>;
   /** The stable code of the harness's failure. */
@@ -159,7 +161,7 @@ export interface CampaignSummary {
   readonly unmatched?: readonly KnownFinding[];
   /** For a pass: what no run has tested. */
   readonly notTested?: string;
-  /** The same by remedy. Absent in campaigns of earlier releases. */
+  /** The same by remedy. */
   readonly untested?: readonly Untested[];
   /** The longest downtime of all runs that have figures, without entries that expect a violation. `run` is absent if there is only one. */
   readonly downtime?: Downtime & { readonly run?: RunName };

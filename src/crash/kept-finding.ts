@@ -9,13 +9,13 @@ import {
   type CrashFinding,
   capitalize,
   defined,
-  describeNewerFormat,
   describeOperation,
   orUndefined,
   parseJson,
   plural,
   ruleOfCrashAnomaly,
 } from '../core/index.ts';
+import { describeNewerFormat } from '../formats/index.ts';
 import { quote } from '../report/index.ts';
 import { runFiles } from '../store/index.ts';
 import { parsePlan, readInputFile } from '../suite/index.ts';

@@ -126,8 +126,9 @@ function judgeRecord({ reader, plan, earlier, record, names, system, isKept }: R
   const brokenOff = earlier === undefined ? readBrokenOff(reader.dir, plan, record.history) : undefined;
   const faults: readonly FaultReport[] = earlier?.faults ?? brokenOff?.faults ?? [];
   const unavailable = isUnavailable(earlier?.results['liveness']);
-  // Only the run itself saw the links. A run of an earlier release has just the goals that follow from its history.
-  const goals = earlier?.goals ?? runGoals(plan, faults, record.counts, unavailable, record.history);
+  // Only the run itself saw the links. If it has stored no goals, it has just those that follow from its history.
+  const storedGoals = earlier?.goals ?? [];
+  const goals = storedGoals.length > 0 ? storedGoals : runGoals(plan, faults, record.counts, unavailable, record.history);
   // Only the module knows which answers of its workload carry values, so without the module the recorded result is kept.
   const recorded = plan.workload.readOnly === undefined || system !== undefined ? undefined : earlier?.results['vacuity'];
   const vacuity = brokenOff?.vacuity ?? recorded ?? judgeGoals(goals, faults, record.counts.okDuringFaults);
@@ -148,7 +149,7 @@ function judgeRecord({ reader, plan, earlier, record, names, system, isKept }: R
     results: { ...results, ...kept('liveness'), ...crashes, ...defined({ trace: earlier?.results['trace'], assertions }), vacuity },
     history: record.history,
     faults,
-    goals: earlier?.goals,
+    goals: storedGoals,
     scenarios: earlier?.scenarios,
     earlierFigures: earlier?.figures,
     earlierResults: earlier?.results,

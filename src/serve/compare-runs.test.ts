@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { verdictText } from '../../test/e2e/support/runs-folder.ts';
 import { compareRuns } from './compare-runs.ts';
 import { diffPage } from './page/diff.tsx';
 import { renderPage } from './page/layout.tsx';
@@ -23,7 +24,7 @@ beforeAll(() => {
     mkdirSync(dir, { recursive: true });
     writeFileSync(join(dir, 'plan.json'), '{}');
     const results = { linearizability: { verdict: 'invalid', findings } };
-    writeFileSync(join(dir, 'verdict.json'), JSON.stringify({ outcome: 'violation', results }));
+    writeFileSync(join(dir, 'verdict.json'), verdictText({ outcome: 'violation', results }));
   };
   store(1, [wrong('k1', 'stale-read'), wrong('k2', 'stale-read'), wrong('k3')]);
   store(2, [wrong('k1', 'missed-write'), wrong('k4', 'stale-read'), wrong('k1', 'stale-read')]);

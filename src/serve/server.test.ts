@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { verdictText } from '../../test/e2e/support/runs-folder.ts';
 import { type ResultsServer, serveResults } from './index.ts';
 import type { ServerBounds } from './routes.ts';
 
@@ -55,8 +56,7 @@ async function isFree({ url }: ResultsServer): Promise<boolean> {
 
 it('counts all faults of a long run, although it lists only the first', async () => {
   const faults = Array.from({ length: 1200 }, (_, i) => ({ id: `f${i}`, kind: 'kill', target: ['n1'], state: 'in-force' }));
-  const verdict = { format: 1, outcome: 'pass', results: {}, faults };
-  writeFileSync(join(root, 'smoke', '20261121T063725.123Z-7', 'verdict.json'), JSON.stringify(verdict));
+  writeFileSync(join(root, 'smoke', '20261121T063725.123Z-7', 'verdict.json'), verdictText({ faults }));
   const response = await fetch(new URL(run, (await serve({ connectionsMax: 10 })).url));
   expect(await response.text()).toMatch(/1,200 faults.*1140 more are in verdict\.json/s);
 });

@@ -1,19 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { type Dirent, existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import {
-  badInput,
-  type CampaignRecord,
-  type CampaignSummary,
-  campaignFormat,
-  describeNewerFormat,
-  errorCode,
-  isJsonObject,
-  messageOf,
-  type RunSummary,
-  upgradeCampaign,
-} from '../core/index.ts';
-import { isCampaignRecord } from './campaign-schema.ts';
+import { badInput, type CampaignRecord, type CampaignSummary, errorCode, messageOf, type RunSummary } from '../core/index.ts';
+import { parseCampaign } from '../formats/index.ts';
 import { createAtomically, orUnwritable, parseRunName, writeAtomically } from './files.ts';
 
 /**
@@ -211,7 +200,7 @@ function readCampaign(file: string, root: string): StoredCampaign {
 function readRecord(file: string): CampaignRecord {
   let value: unknown;
   try {
-    value = upgradeCampaign(JSON.parse(readFileSync(file, 'utf8')));
+    value = JSON.parse(readFileSync(file, 'utf8'));
   } catch (error) {
     throw badInput(
       'campaign-malformed',
@@ -221,16 +210,7 @@ function readRecord(file: string): CampaignRecord {
       },
     );
   }
-  if (!isCampaignRecord(value)) {
-    const got = isJsonObject(value) ? `format ${JSON.stringify(value['format'])}` : 'something else';
-    throw badInput(
-      'campaign-unknown-format',
-      describeNewerFormat('a campaign', value, campaignFormat) ??
-        `Expected a campaign of format ${campaignFormat}, got ${got}. This version of Faultline cannot read it: run the suite again, in another results folder or without this file.`,
-      { file },
-    );
-  }
-  return value;
+  return parseCampaign(value, file);
 }
 
 function campaignFile(

@@ -3,7 +3,6 @@ import { join, resolve } from 'node:path';
 import {
   badInput,
   type CallStories,
-  describeNewerFormat,
   type HistoryEvent,
   isJsonObject,
   type JsonObject,
@@ -17,6 +16,7 @@ import {
   type TraceItem,
   TraceLines,
 } from '../core/index.ts';
+import { parseVerdict } from '../formats/index.ts';
 import { runFiles } from './files.ts';
 
 /** Validates the text of a `plan.json`; `file` is for error messages. */
@@ -84,7 +84,7 @@ export function openRun(dir: string, parsePlan: PlanParser): RunReader {
     traceTexts: () =>
       new Map(listFilesWithEnding(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTraceTexts(path)])),
     observations: () => readObservations(join(folder, runFiles.observations)),
-    verdict: () => readVerdict(join(folder, runFiles.verdict)),
+    verdict: () => readVerdict(folder),
     calls: () => readCalls(join(folder, runFiles.calls)),
     logs: () => listFilesWithEnding(join(folder, runFiles.logs), '.log').map(({ name, path }) => ({ node: name, path })),
     logTimes: () => readLogTimes(join(folder, runFiles.logTimes)),
@@ -200,8 +200,9 @@ function listFilesWithEnding(folder: string, ending: string): { name: string; pa
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
 
-/** The file is written by one rename, so it is complete or not from Faultline. */
-function readVerdict(path: string): RunVerdict | undefined {
+/** Undefined if the run in this folder has no verdict. The file is written by one rename, so it is complete or not from Faultline. */
+export function readVerdict(dir: string): RunVerdict | undefined {
+  const path = join(dir, runFiles.verdict);
   if (!existsSync(path)) return undefined;
   let value: unknown;
   try {
@@ -211,15 +212,7 @@ function readVerdict(path: string): RunVerdict | undefined {
       file: path,
     });
   }
-  if (isJsonObject(value) && value['format'] === 1) return value as unknown as RunVerdict;
-  const got = isJsonObject(value) ? `format ${JSON.stringify(value['format'])}` : 'something else';
-  throw badInput(
-    'verdict-unknown-format',
-    describeNewerFormat('a verdict', value, 1) ?? `Expected a verdict of format 1, got ${got}. \`faultline check\` checks the run anew.`,
-    {
-      file: path,
-    },
-  );
+  return parseVerdict(value, path);
 }
 
 /**

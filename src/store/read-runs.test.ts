@@ -6,7 +6,22 @@ import { FaultlineError, type HistoryEvent, type Plan, type RunVerdict } from '.
 import { cleanRuns, createRun, createSearchFolder, findRun, listRuns, openRun, type RunReader } from './index.ts';
 
 const parsePlan = (text: string): Plan => JSON.parse(text);
-const verdict = { format: 1, outcome: 'pass', seed: 1, plan: 'smoke' } as RunVerdict;
+const verdict: RunVerdict = {
+  format: 1,
+  outcome: 'pass',
+  seed: 1,
+  plan: 'smoke',
+  build: 'test',
+  startedAt: '2026-11-21T06:00:00.000Z',
+  durationMs: 1000,
+  reproduce: 'npx faultline run --seed 1',
+  ops: { ok: 0, fail: 0, info: 0 },
+  checkers: {},
+  results: {},
+  faults: [],
+  goals: [],
+  scenarios: [],
+};
 
 let root: string;
 

@@ -228,7 +228,7 @@ function missing(key: keyof FileEntry, path: Path, names: readonly string[]): Pr
 const checkersOfEveryRun = ['liveness', 'crashes', 'trace', 'assertions'];
 
 /** A busy machine easily changes tail latencies and throughput, but hardly the latency of the fastest operations. */
-export const defaultRatios: Readonly<Record<BaselineRatio, number>> = {
+const defaultRatios: Readonly<Record<BaselineRatio, number>> = {
   latency: 1.5,
   p99: 2,
   recovery: 2,

@@ -6,7 +6,6 @@
 
 export { addKnownEntries } from './add-known.ts';
 export { attachJsonSchema, readAttachFile } from './attach-file.ts';
-export { defaultRatios } from './build-entry.ts';
 export { reservedNames } from './check-steps.ts';
 export { isPlanFile, nestingProblem, readInputFile, readInputText } from './input-file.ts';
 export { problemsOf } from './issues.ts';

@@ -18,27 +18,21 @@ import {
   badInput,
   type CpuUse,
   defined,
-  describeNewerFormat,
   FaultlineError,
   type GatedEntry,
   type GateLimitName,
   type GateResult,
-  isJsonObject,
   messageOf,
   orUndefined,
   type RunFigures,
   type RunSummary,
-  upgradeBaselineEntry,
   type WorldName,
 } from '../../core/index.ts';
+import { type BaselineEntries, baselineFormat, describeNewerFormat, parseBaseline } from '../../formats/index.ts';
 import { plural } from '../../report/index.ts';
 import { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from '../../run/index.ts';
-import { defaultRatios, readInputFile } from '../../suite/index.ts';
+import { readInputFile } from '../../suite/index.ts';
 
-/** Keyed by the name of the suite's entry. */
-export type BaselineEntries = Readonly<Record<string, BaselineFigures>>;
-
-const baselineFormat = 2;
 /** A file keeps at most this many runs of an entry; if there are more, an even selection is kept. */
 const STORED_RUNS_MAX = 200;
 /** The compared runs are selected from at most this many of an entry, the first ones. The result mentions a selection. */
@@ -120,26 +114,7 @@ export function baselineOf(runs: readonly Pick<RunSummary, 'figures' | 'seed'>[]
 
 /** Reads a baseline's file. Throws bad input if it is not a valid baseline; `measureAnew` ends the error message. */
 export function readBaseline(file: string, measureAnew: string): BaselineEntries {
-  const value = parse(file, measureAnew);
-  const newer = describeNewerFormat('a baseline', value, baselineFormat);
-  if (newer !== undefined) throw badInput('bad-baseline', newer, { file });
-  const { format, entries: stored } = isJsonObject(value) ? value : {};
-  const malformed = (field: string) =>
-    badInput(
-      'bad-baseline',
-      `expected a baseline of format ${format === 1 ? 1 : baselineFormat}, got something else: \`${field}\` is missing or invalid. ${measureAnew}`,
-      { file },
-    );
-  if (format !== 1 && format !== baselineFormat) throw malformed('format');
-  if (!isJsonObject(stored)) throw malformed('entries');
-  const entries = Object.fromEntries(
-    Object.entries(stored).map(([name, entry]) => [name, format === 1 ? upgradeBaselineEntry(entry) : entry]),
-  );
-  for (const [name, entry] of Object.entries(entries)) {
-    const field = wrongField(entry);
-    if (field !== undefined) throw malformed(`entries.${name}.${field}`);
-  }
-  return entries as unknown as BaselineEntries;
+  return parseBaseline(parse(file, measureAnew), file, measureAnew);
 }
 
 /** Throws if the file is a baseline of a newer format, whose entries would be lost if it were replaced. */
@@ -170,15 +145,6 @@ function parse(file: string, measureAnew: string): unknown {
   } catch (error) {
     throw badInput('bad-baseline', `expected a baseline, got: ${messageOf(error)}. ${measureAnew}`, { file });
   }
-}
-
-function wrongField(value: unknown): string | undefined {
-  if (!isJsonObject(value) || typeof value['world'] !== 'string') return 'world';
-  return [...comparedFigures.map(({ key }) => key), 'cpuOfOthers', 'cpuWaiting'].find((key) => {
-    const list = value[key];
-    if (key === 'downtimeMs' && list === undefined) return false;
-    return !Array.isArray(list) || !list.every((figure) => figure === null || (typeof figure === 'number' && figure >= 0));
-  });
 }
 
 /** Compares the runs of one entry with the stored ones. */
@@ -259,7 +225,7 @@ export class BaselineComparison {
     const { cpuOfOthers = [], cpuWaiting = [] } = this.#entry.baseline ?? {};
     const cpuBefore = medianCpu(cpuOfOthers, cpuWaiting);
     const moreCpu = Math.max(0, (cpu?.others ?? 0) - (cpuBefore?.others ?? 0));
-    const ofSuite = this.#limit[ratio] ?? defaultRatios[ratio];
+    const ofSuite = this.#limit[ratio];
     const allowedIfIdle = this.#comparesMedians ? median(stored) * ofSuite : allowedOf(figure, groups, ofSuite);
     const allowedValue = allowedIfIdle * (atLeast ? 1 : 1 + moreCpu);
     const low = format(smallest(groups));

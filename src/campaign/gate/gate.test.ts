@@ -352,7 +352,7 @@ describe('an expected violation', () => {
 });
 
 describe('a baseline', () => {
-  const baseline = { file: 'b.json', latency: 1.5, p99: 2, recovery: 2, ok: 0.6, availabilityDuringFaults: 0.9, named: [] };
+  const baseline = { file: 'b.json', latency: 1.5, p99: 2, recovery: 2, downtime: 1.5, ok: 0.6, availabilityDuringFaults: 0.9, named: [] };
   /** Five runs of each of two seeds, whose latencies vary a little. */
   const storedRuns = [1, 2].flatMap((seed) => [10, 11, 12, 11, 10].map((latencyMs) => withFigures(seed, { latencyMs })));
   const stored = baselineOf(storedRuns, 'local');

@@ -24,10 +24,11 @@ import {
   withGate,
   worstOutcome,
 } from '../../core/index.ts';
+import type { BaselineEntries } from '../../formats/index.ts';
 import { describeGate, plural } from '../../report/index.ts';
 import { isPartOf, whyPartial } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import { type BaselineEntries, baselineOf, readBaseline, writeBaseline } from './baseline.ts';
+import { baselineOf, readBaseline, writeBaseline } from './baseline.ts';
 import { DowntimeTally } from './downtime-tally.ts';
 import { FindingTally } from './finding-tally.ts';
 import { GoalTally, lacksOnlySharedGoals } from './goal-tally.ts';

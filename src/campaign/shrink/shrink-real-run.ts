@@ -185,7 +185,7 @@ function scenarioPlans(plan: Plan, evidence: Evidence, system: ResolvedSystem, l
 }
 
 /** Nodes that fail only the final checks do so after the last repeat, however many there are. */
-function isLate(classes: readonly FailureClass[], { results, scenarios = [], onlyScenario }: RunVerdict): boolean {
+function isLate(classes: readonly FailureClass[], { results, scenarios, onlyScenario }: RunVerdict): boolean {
   const repeats = scenarios.filter(({ scenario }) => scenario === onlyScenario?.name);
   const isDated = ({ checker }: FailureClass): boolean => checker !== 'liveness' || repeats.some(({ didNotRecover }) => didNotRecover);
   const timesMs = classes.filter(isDated).flatMap((failure) => findingsInClass(failure, results).flatMap(({ when }) => when?.fromMs ?? []));

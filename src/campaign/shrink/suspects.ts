@@ -26,7 +26,7 @@ export interface Evidence {
 
 /** The first mistake is dated more exactly than the harm that it did. */
 export function evidenceIn(verdict: Pick<RunVerdict, 'results' | 'scenarios'>, classes: readonly FailureClass[]): Evidence {
-  const { results, scenarios = [] } = verdict;
+  const { results, scenarios } = verdict;
   const first = leadingFinding(results)?.finding;
   const alike = classes.flatMap((failure) => findingsInClass(failure, results));
   const inOrder = findingsInOrder(results).flatMap(({ finding }) => (alike.includes(finding) ? finding : []));
@@ -61,7 +61,7 @@ export function sequenceUntilSuspect({ findings: [first], results }: Evidence): 
 }
 
 /** The scenarios of a run that injected the faults which are left in this plan. */
-export function scenariosBehind(plan: Plan, { faults, scenarios = [] }: Pick<RunVerdict, 'faults' | 'scenarios'>): ScenarioResult[] {
+export function scenariosBehind(plan: Plan, { faults, scenarios }: Pick<RunVerdict, 'faults' | 'scenarios'>): ScenarioResult[] {
   const left = faults.filter(({ id }) => faultStepOf(plan, id) !== undefined);
   const hasInjected = ({ fromMs, toMs, result }: Attempt): boolean =>
     left.some(({ scenario, beganAtMs = -1 }) => scenario === result.scenario && fromMs <= beganAtMs && beganAtMs <= toMs);

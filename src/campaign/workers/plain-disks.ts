@@ -47,13 +47,13 @@ function hasWrongAnswer({ results }: RunVerdict, plan: Plan): boolean {
 }
 
 /** No disk gives a system what the scenario of this run needs. */
-function lacksItsScenario({ scenarios = [] }: RunVerdict, { aims }: Plan): boolean {
+function lacksItsScenario({ scenarios }: RunVerdict, { aims }: Plan): boolean {
   const results = scenarios.filter(({ scenario }) => scenario === aims?.only?.name);
   return results.length > 0 && results.every(({ state }) => state === 'unavailable');
 }
 
 /** A plain run could not confirm a failure after a power cut or a held operation, and until then the nodes have worked on these disks. */
-function cannotBeConfirmed({ results, faults, scenarios = [] }: RunVerdict): boolean {
+function cannotBeConfirmed({ results, faults, scenarios }: RunVerdict): boolean {
   const failedAtMs = leadingFinding(results)?.finding.when?.toMs ?? Number.POSITIVE_INFINITY;
   // The time of a hang is that of the node's last progress, and the attempt of a hold may begin with a partition of that node.
   const attempt = scenarios.flatMap(({ spans }) => spans).find(({ fromMs, toMs }) => fromMs <= failedAtMs && failedAtMs < toMs);

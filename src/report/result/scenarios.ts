@@ -5,6 +5,7 @@ import {
   type Finding,
   isKnown,
   type Ms,
+  type RunSummary,
   type RunVerdict,
   type ScenarioResult,
   withoutOverlaps,
@@ -42,7 +43,7 @@ export interface PlayedScenario {
 }
 
 /** The summary of a run has no `results`, and the verdict of an earlier release has no scenarios in its `findings`. */
-type Recorded = Pick<RunVerdict, 'scenarios' | 'figures' | 'findings' | 'leading'> & Partial<Pick<RunVerdict, 'results'>>;
+type Recorded = Pick<RunSummary, 'scenarios' | 'figures' | 'findings' | 'leading'> & Partial<Pick<RunVerdict, 'results'>>;
 
 /** The scenarios that ran, in the order in which they began. */
 export function playedScenarios(run: Recorded): PlayedScenario[] {

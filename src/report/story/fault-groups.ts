@@ -51,7 +51,7 @@ export interface FaultSummary {
 
 /** In the order of their first faults. The counts come from the verdict, which also has the faults that the page leaves out. */
 export function summarizeFaults(run: Run): FaultSummary[] {
-  const { scenarios = [] } = run.data.verdict;
+  const { scenarios } = run.data.verdict;
   const originOf = originFinder(run);
   return [...groupBy(dueFaults(run.data.verdict), ({ id }) => originOf(id))].map(([title, reports]) => ({
     title: readable(title),

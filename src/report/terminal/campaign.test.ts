@@ -11,8 +11,3 @@ it('gives the remedy for what no run of a campaign has tested', () => {
   expect(linesWith()).toEqual(['  not tested  a power cut. Use namespaces']);
   expect(linesWith('seed 2')).toEqual([]);
 });
-
-it('shows what a campaign of an earlier release has not tested', () => {
-  const blocks = testedBlocks({ outcome: 'pass', notTested: 'kills; pauses' }, [], {}, []);
-  expect(blocks.flatMap(({ lines }) => lines)).toEqual(['  not tested  kills; pauses']);
-});

@@ -373,7 +373,7 @@ describe('the summary over several runs', () => {
       { ...limit, limit: 'min-ok', state: 'met' },
       { ...limit, limit: 'recovery', state: 'deferred' },
     ] as const;
-    const ratios = { latency: 1.6, p99: 2, recovery: 2, ok: 0.8, availabilityDuringFaults: 0.95, named: [] };
+    const ratios = { latency: 1.6, p99: 2, recovery: 2, downtime: 1.5, ok: 0.8, availabilityDuringFaults: 0.95, named: [] };
     const entries = [{ name: 'nightly-kv', planned: { all: 1, here: 1 }, limits: { baseline: { file: 'base.json', ...ratios } } }];
     const text = formatRuns(makeCampaign('violation', [{}], { gate, violated: 'limit', entries }), plain);
     expect(text).toMatch(/^VIOLATION OF A LIMIT {2}No answer was wrong, but 2 limits of the gate do not hold\n/);

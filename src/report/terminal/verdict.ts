@@ -5,6 +5,7 @@ import {
   isKnown,
   isSkipped,
   openGoals,
+  type RunSummary,
   type RunVerdict,
   type Verdict,
 } from '../../core/index.ts';
@@ -71,7 +72,7 @@ export function formatRunLine(verdict: RunVerdict, options: TerminalOptions = {}
   if (verdict.expected === true) return `${paintOutcome('pass', colors, 'EXPECTED')}  ${name}: the expected bug was found`;
   const downtime = verdict.outcome === 'violation' ? undefined : downtimeOfRun(verdict);
   const suffix = downtime === undefined ? '' : colors.dim(`; downtime ${readable(describeDowntime(downtime))}`);
-  const points = verdict.outcome === 'pass' ? describePoints(verdict.scenarios ?? []) : undefined;
+  const points = verdict.outcome === 'pass' ? describePoints(verdict.scenarios) : undefined;
   const headline = [explainOutcome(verdict).headline, points ?? []].flat().join('; ');
   return `${outcomeWord(verdict, colors)}  ${name}: ${readable(headline)}${suffix}`;
 }
@@ -178,7 +179,7 @@ function noteLines({ note = '', starvation }: RunVerdict): string[] {
 }
 
 /** What would let an inconclusive run meet its goals. */
-export function adviceOnOpenGoals({ goals }: Pick<RunVerdict, 'goals'>): string[] {
+export function adviceOnOpenGoals({ goals }: Pick<RunSummary, 'goals'>): string[] {
   const advice = openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice));
   return [...new Set(advice)].map((line) => readable(line));
 }

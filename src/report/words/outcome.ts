@@ -120,7 +120,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
     ...sentencesOfNote(verdict.note),
   ];
   const [levels] = Object.values(results).flatMap((result) => parseConsistencyLevels(result) ?? []);
-  const lacksInvariants = verdict.goals?.some(({ id }) => id === STORED_DATA_GOAL_ID) === true;
+  const lacksInvariants = verdict.goals.some(({ id }) => id === STORED_DATA_GOAL_ID);
   const plain = results['invariants']?.verdict === 'valid' && !lacksInvariants ? 'The invariants hold' : 'No checker found anything wrong';
   const otherwise = levels === undefined ? plain : `No anomaly that ${levels.consistency} forbids`;
   const ofAnswers = linearizable ? 'Linearizable' : weaker?.name;
@@ -137,7 +137,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
 }
 
 /** Begins with a blank. The name of a single scenario stands beside the headline. */
-function describeScenarioCount({ scenarios = [], onlyScenario }: RunVerdict): string {
+function describeScenarioCount({ scenarios, onlyScenario }: RunVerdict): string {
   const tested = new Set(scenarios.filter(({ state, spans }) => state === 'tested' && spans.length > 0).map(({ scenario }) => scenario));
   return tested.size === 0 || onlyScenario !== undefined ? '' : ` in ${plural(tested.size, 'scenario')}`;
 }

@@ -30,8 +30,6 @@ export interface Overview {
   readonly findings?: readonly Listed[] | undefined;
   readonly unmatched?: readonly KnownFinding[] | undefined;
   readonly untested?: readonly Untested[] | undefined;
-  /** Campaigns of earlier releases have only this text in place of `untested`. */
-  readonly notTested?: string | undefined;
   readonly downtime?: CampaignSummary['downtime'] | undefined;
   readonly unsentCount?: number | undefined;
   /** Adds entries for the findings. */
@@ -99,12 +97,10 @@ function acceptRow({ findings = [], acceptCommand }: Overview): OverviewRow {
 }
 
 /** A line for each remedy. */
-function untestedRow({ untested, notTested }: Overview): OverviewRow {
-  const label = 'not tested';
-  if (untested === undefined) return { label, lines: notTested === undefined ? [] : [notTested] };
+function untestedRow({ untested = [] }: Overview): OverviewRow {
   const withRemedy = (what: string, remedy: string): string => (remedy === '' ? what : `${what}. ${remedy}`);
   return {
-    label,
+    label: 'not tested',
     lines: untested.map(({ what, remedy }) => withRemedy(what, remedy)),
     briefly: untested.map(({ briefly, remedy }) => withRemedy(briefly, remedy)),
   };

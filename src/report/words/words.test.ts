@@ -29,6 +29,8 @@ const verdict: RunVerdict = {
   checkers: {},
   ops: { ok: 5912, fail: 33, info: 41 },
   faults: [{ id: 'f1', kind: 'kill', target: ['n1'], state: 'in-force' }],
+  goals: [],
+  scenarios: [],
   reproduce: 'npx faultline run --seed 7',
   results: {},
 };

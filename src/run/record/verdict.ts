@@ -112,7 +112,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const first = leadingFinding(results)?.finding;
   const { dir, scenarioBase } = input;
   const nextSteps = outcome === 'violation' ? nextStepsOf({ plan, first, dir, scenarioBase }) : undefined;
-  const goals = input.goals && withSilentCommand(withAdviceOnEarlyEnd(input.goals, input), plan, scenarioBase);
+  const goals = withSilentCommand(withAdviceOnEarlyEnd(input.goals ?? [], input), plan, scenarioBase);
   const added = [...unseenSyncRemarks(first, input.faults, plan), ...durabilityRemarks(first, input)];
   if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
     added.push(`the run was starved: ${describeStarvation(starvation)}`);
@@ -134,7 +134,9 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     ),
     ops: countOperations(input.history),
     faults: input.faults,
-    ...defined({ goals, scenarios: input.scenarios, onlyScenario: askedScenarioOf(plan) }),
+    goals,
+    scenarios: input.scenarios ?? [],
+    ...defined({ onlyScenario: askedScenarioOf(plan) }),
     reproduce: input.reproduce,
     ...defined({ nextSteps }),
     results,
@@ -245,7 +247,9 @@ export function summarize(verdict: RunVerdict): RunSummary {
     checkers,
     ops,
     faults,
-    ...defined({ goals: verdict.goals, scenarios: verdict.scenarios, onlyScenario: verdict.onlyScenario }),
+    goals: verdict.goals,
+    scenarios: verdict.scenarios,
+    ...defined({ onlyScenario: verdict.onlyScenario }),
     reproduce,
     ...defined({ nextSteps: verdict.nextSteps, note }),
     plan,

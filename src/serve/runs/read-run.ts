@@ -9,11 +9,13 @@ import {
   isSkipped,
   type Json,
   type JsonObject,
+  messageOf,
   type Outcome,
   orUndefined,
   type RunVerdict,
 } from '../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../findings/index.ts';
+import { parseVerdict } from '../../formats/index.ts';
 import { brief, type CampaignDocument, describeCampaign, explainOutcome, oneLine } from '../../report/index.ts';
 import { runFiles } from '../../store/index.ts';
 
@@ -24,7 +26,7 @@ const FAULTS_MAX = 500;
 const CHECKERS_MAX = 100;
 const LATENCIES_MAX = 100;
 
-/** The parts of a verdict that are shown. Each field is checked, because the file may be old, incomplete, or from another program. */
+/** The parts of a verdict that are shown, cut to their bounds. */
 export interface ShownVerdict {
   readonly outcome: Outcome;
   readonly headline: string;
@@ -34,10 +36,10 @@ export interface ShownVerdict {
   /** Set if the suite expects this violation. */
   readonly expected?: true;
   readonly skipped?: true;
-  readonly build?: string;
-  readonly reproduce?: string;
-  readonly durationMs?: number;
-  readonly ops?: { readonly ok: number; readonly fail: number; readonly info: number };
+  readonly build: string;
+  readonly reproduce: string;
+  readonly durationMs: number;
+  readonly ops: RunVerdict['ops'];
   readonly checkers: readonly { readonly name: string; readonly verdict: string; readonly reason?: string }[];
   readonly findings: readonly ShownFinding[];
   readonly faults: readonly { readonly id: string; readonly kind: string; readonly target: readonly string[]; readonly state: string }[];
@@ -75,44 +77,50 @@ export function readVerdict(dir: string): ShownVerdict | Unreadable | undefined 
   const { value, trouble } = readJson(join(dir, runFiles.verdict));
   if (trouble !== undefined) return { trouble };
   if (value === undefined) return undefined;
-  return isJsonObject(value) && isOutcome(value['outcome'])
-    ? parseShownVerdict(value, value['outcome'])
-    : { trouble: `${runFiles.verdict} contains no verdict` };
+  try {
+    return shownVerdict(parseVerdict(value, runFiles.verdict));
+  } catch (error) {
+    return { trouble: brief(`${runFiles.verdict}: ${messageOf(error)}`, TEXT_CHARS_MAX) };
+  }
 }
 
-function parseShownVerdict(value: JsonObject, outcome: Outcome): ShownVerdict {
-  const results = objectAt(value, 'results');
-  const performance = objectAt(objectAt(results, 'performance'), 'data');
-  const gapMs = numberAt(objectAt(objectAt(performance, 'availability'), 'longestGap'), 'lengthMs');
-  const okDuringFaults = numberAt(performance, 'okDuringFaults');
-  const downtimeMs = numberAt(objectAt(objectAt(value, 'figures'), 'downtime'), 'ms');
-  const durationMs = numberAt(value, 'durationMs');
-  const ops = opsOf(objectAt(value, 'ops'));
+function shownVerdict(verdict: RunVerdict): ShownVerdict {
+  const { outcome, results, faults, durationMs, ops } = verdict;
+  const data = results['performance']?.data;
+  const performance = isJsonObject(data) ? data : {};
+  const longestGapMs = numberAt(objectAt(objectAt(performance, 'availability'), 'longestGap'), 'lengthMs');
   return {
     outcome,
-    ...explainStoredVerdict(value),
-    ...(outcome === 'violation' && value['expected'] === true ? { expected: true as const } : {}),
-    ...(orUndefined(() => isSkipped(value as unknown as RunVerdict)) === true ? { skipped: true as const } : {}),
-    ...optionalText('build', value),
-    ...optionalText('reproduce', value),
-    ...defined({ durationMs, ops }),
-    checkers: parseShownCheckers(results),
-    findings: parseShownFindings(results),
-    faults: parseShownFaults(value['faults']),
-    faultCount: listAt(value, 'faults').length,
+    ...explainStoredVerdict(verdict),
+    ...(outcome === 'violation' && verdict.expected === true && { expected: true }),
+    ...(isSkipped(verdict) && { skipped: true }),
+    build: bounded(verdict.build),
+    reproduce: bounded(verdict.reproduce),
+    durationMs,
+    ops,
+    checkers: shownCheckers(results),
+    findings: shownFindings(results),
+    faults: faults
+      .slice(0, FAULTS_MAX)
+      .map(({ id, kind, target, state }) => ({ id: bounded(id), kind: bounded(kind), target, state: bounded(state) })),
+    faultCount: faults.length,
     latency: parseLatencies(objectAt(performance, 'latency')),
-    ...defined({ okDuringFaults, longestGapMs: gapMs, downtimeMs }),
+    ...defined({ okDuringFaults: numberAt(performance, 'okDuringFaults'), longestGapMs, downtimeMs: verdict.figures?.downtime?.ms }),
   };
 }
 
-/** The same sentences as in the report, if the verdict is complete enough. */
-function explainStoredVerdict(value: JsonObject): Pick<ShownVerdict, 'headline' | 'lede' | 'resultLine'> {
+function bounded(text: string): string {
+  return brief(text, TEXT_CHARS_MAX);
+}
+
+/** The same sentences as in the report, if the results of the checkers are complete enough. */
+function explainStoredVerdict(verdict: RunVerdict): Pick<ShownVerdict, 'headline' | 'lede' | 'resultLine'> {
   try {
-    const { headline, lede } = explainOutcome(value as unknown as RunVerdict);
-    const resultLine = value['outcome'] === 'inconclusive' ? lede : headline;
+    const { headline, lede } = explainOutcome(verdict);
+    const resultLine = verdict.outcome === 'inconclusive' ? lede : headline;
     return {
       headline: brief(headline, HEADLINE_CHARS_MAX),
-      lede: brief(lede, TEXT_CHARS_MAX),
+      lede: bounded(lede),
       resultLine: brief(oneLine(resultLine), HEADLINE_CHARS_MAX),
     };
   } catch {
@@ -121,32 +129,21 @@ function explainStoredVerdict(value: JsonObject): Pick<ShownVerdict, 'headline' 
   }
 }
 
-function opsOf(ops: JsonObject): ShownVerdict['ops'] {
-  const ok = numberAt(ops, 'ok');
-  const fail = numberAt(ops, 'fail');
-  const info = numberAt(ops, 'info');
-  return ok === undefined || fail === undefined || info === undefined ? undefined : { ok, fail, info };
-}
-
-function parseShownCheckers(results: JsonObject): ShownVerdict['checkers'] {
+function shownCheckers(results: RunVerdict['results']): ShownVerdict['checkers'] {
   return Object.entries(results)
     .slice(0, CHECKERS_MAX)
-    .flatMap(([name, result]) => {
-      if (!isJsonObject(result)) return [];
-      return [{ name: brief(name, HEADLINE_CHARS_MAX), verdict: textAt(result, 'verdict'), ...optionalText('reason', result) }];
-    });
+    .map(([name, { verdict, reason }]) => ({
+      name: brief(name, HEADLINE_CHARS_MAX),
+      verdict: bounded(verdict),
+      ...defined({ reason: reason && bounded(reason) }),
+    }));
 }
 
 /** In the order of the report, unless the findings are too malformed to be sorted. */
-function parseShownFindings(results: JsonObject): ShownFinding[] {
-  const stored = Object.entries(results).flatMap(([checker, result]) =>
-    (isJsonObject(result) ? listAt(result, 'findings') : []).map((finding) => ({ checker, finding })),
-  );
-  const sorted = orUndefined(() => findingsInOrder(results as unknown as RunVerdict['results'])) ?? stored;
-  return sorted
-    .filter(({ finding }) => isJsonObject(finding as Json))
-    .slice(0, FINDINGS_MAX)
-    .map(({ checker, finding }) => shownFinding(checker, finding as unknown as Finding));
+function shownFindings(results: RunVerdict['results']): ShownFinding[] {
+  const stored = Object.entries(results).flatMap(([checker, { findings }]) => findings.map((finding) => ({ checker, finding })));
+  const sorted = orUndefined(() => findingsInOrder(results)) ?? stored;
+  return sorted.slice(0, FINDINGS_MAX).map(({ checker, finding }) => shownFinding(checker, finding));
 }
 
 /** The parts of a finding that are shown, both for stored findings and in live views. */
@@ -170,18 +167,6 @@ export function shownFinding(checker: string, finding: Finding): ShownFinding {
     title: brief(title, HEADLINE_CHARS_MAX),
     message: brief(textAt(finding as unknown as JsonObject, 'message'), TEXT_CHARS_MAX),
   };
-}
-
-function parseShownFaults(faults: Json | undefined): ShownVerdict['faults'] {
-  return (Array.isArray(faults) ? (faults as readonly Json[]) : [])
-    .slice(0, FAULTS_MAX)
-    .filter(isJsonObject)
-    .map((fault) => ({
-      id: textAt(fault, 'id'),
-      kind: textAt(fault, 'kind'),
-      target: listAt(fault, 'target').filter((item) => typeof item === 'string'),
-      state: textAt(fault, 'state'),
-    }));
 }
 
 function parseLatencies(latency: JsonObject): Latency[] {

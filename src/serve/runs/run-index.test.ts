@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { verdictText } from '../../../test/e2e/support/runs-folder.ts';
 import { renderPage } from '../page/layout.tsx';
 import { runsPage } from '../page/runs.tsx';
 import { listedRunStatus, parseQuery, RunIndex, search } from './run-index.ts';
@@ -18,7 +19,7 @@ function store(number: number, verdict: string | undefined, plan = 'smoke'): str
   const dir = join(root, plan, `20261121T0637${String(number).padStart(2, '0')}.000Z-${number}`);
   mkdirSync(dir, { recursive: true });
   writeFileSync(join(dir, 'plan.json'), '{}');
-  if (verdict !== undefined) writeFileSync(join(dir, 'verdict.json'), JSON.stringify({ outcome: verdict }));
+  if (verdict !== undefined) writeFileSync(join(dir, 'verdict.json'), verdictText({ outcome: verdict }));
   return dir;
 }
 
@@ -67,8 +68,8 @@ describe('RunIndex', () => {
     const index = new RunIndex(root);
     expect(await read(index)).toEqual(['2 none', '1 pass']);
     // Overwriting a file does not change the folder's modification time. Faultline never overwrites files in a run's folder.
-    writeFileSync(join(kept, 'verdict.json'), '{"outcome":"broken"}');
-    writeFileSync(join(changed, 'verdict.json'), '{"outcome":"violation"}');
+    writeFileSync(join(kept, 'verdict.json'), verdictText({ outcome: 'broken' }));
+    writeFileSync(join(changed, 'verdict.json'), verdictText({ outcome: 'violation' }));
     store(3, 'pass', 'other');
     await expect.poll(() => read(index)).toEqual(['3 pass', '2 violation', '1 pass']);
     rmSync(join(root, 'smoke'), { recursive: true });
@@ -77,7 +78,7 @@ describe('RunIndex', () => {
 
   it('shows why a run could not be checked, and marks expected violations', async () => {
     const write = (number: number, outcome: string, more: object): void =>
-      writeFileSync(join(store(number, undefined), 'verdict.json'), JSON.stringify({ outcome, results: {}, faults: [], ...more }));
+      writeFileSync(join(store(number, undefined), 'verdict.json'), verdictText({ outcome, results: {}, ...more }));
     write(1, 'broken', { reason: 'n1 did not become ready\nIts log is n1.log' });
     write(2, 'inconclusive', { results: { vacuity: { verdict: 'unknown', reason: 'only 8 operations\nsucceeded', findings: [] } } });
     write(3, 'violation', { expected: true, results: { mine: { verdict: 'invalid', reason: 'found', findings: [] } } });
@@ -85,7 +86,7 @@ describe('RunIndex', () => {
     const index = new RunIndex(root);
     await index.refresh();
     expect(index.listing.runs.map((run) => [listedRunStatus(run), run.headline])).toEqual([
-      ['pass', 'The verdict is incomplete'],
+      ['pass', 'No checker found anything wrong without faults'],
       ['expected', 'mine found a violation'],
       ['inconclusive', 'Only 8 operations succeeded.'],
       ['broken', 'The harness itself failed: n1 did not become ready'],
@@ -93,6 +94,17 @@ describe('RunIndex', () => {
     const page = renderPage(runsPage(root, index.listing, parseQuery(new URLSearchParams('outcome=expected')), []));
     expect(page).toContain('violation, expected');
     expect(search(index.listing.runs, 'outcome:violation')).toHaveLength(1);
+  });
+
+  it('says why a verdict cannot be read', async () => {
+    writeFileSync(join(store(1, undefined), 'verdict.json'), verdictText({ ops: [] }));
+    writeFileSync(join(store(2, undefined), 'verdict.json'), verdictText({ format: 2 }));
+    const index = new RunIndex(root);
+    expect(await read(index)).toEqual(['2 none', '1 none']);
+    expect(index.listing.runs.map(({ trouble }) => trouble)).toEqual([
+      expect.stringContaining('a newer version of Faultline'),
+      expect.stringContaining('`ops` is missing or invalid'),
+    ]);
   });
 
   it('keeps only the newest runs, and the page shows how many are left out', async () => {
@@ -110,7 +122,7 @@ describe('RunIndex', () => {
       [2, 1500],
       [3, 40],
     ] as const) {
-      writeFileSync(join(store(number, undefined), 'verdict.json'), JSON.stringify({ outcome: 'pass', figures: { downtime: { ms } } }));
+      writeFileSync(join(store(number, undefined), 'verdict.json'), verdictText({ figures: { rules: [], downtime: { ms } } }));
     }
     const index = new RunIndex(root);
     await index.refresh();

@@ -42,6 +42,7 @@ export function verdictText(more: object = {}): string {
   const data = { latency: { get: { count: 500, p50Ms: 1, p95Ms: 2, p99Ms: 5, maxMs: 9 } } };
   return JSON.stringify({
     format: 1,
+    build: 'test',
     outcome: 'pass',
     seed: 7,
     durationMs: 20_000,

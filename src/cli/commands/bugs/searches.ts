@@ -14,7 +14,6 @@ import {
   type BugTable,
   badInput,
   defined,
-  describeNewerFormat,
   exitCodes,
   FaultlineError,
   isJsonObject,
@@ -26,6 +25,7 @@ import {
   type WorldName,
   worldNamed,
 } from '../../../core/index.ts';
+import { describeNewerFormat } from '../../../formats/index.ts';
 import { explainRun, firstLine, formatBugs, nameSearch, plural, renderBugs, renderBugsMarkdown } from '../../../report/index.ts';
 import { buildId, builtInSystems, busyJobsOf, defaultSystemName, jobLimitOf, overrideEntry } from '../../../run/index.ts';
 import type { SuiteEntry } from '../../../suite/index.ts';

@@ -286,6 +286,8 @@ function verdictOf(
     checkers: Object.fromEntries(Object.entries(results).map(([name, { verdict }]) => [name, { verdict }])),
     ops,
     faults,
+    goals: [],
+    scenarios: [],
     reproduce: 'npx faultline run smoke --seed 7 --bug stale-read@n2',
     results,
     ...(outcome === 'broken'

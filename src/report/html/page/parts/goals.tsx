@@ -11,7 +11,7 @@ interface GoalsProps {
   readonly faults?: readonly FaultReport[];
 }
 
-/** What each service and link was tested with, and below that the goals of the whole run. Earlier releases stored none. */
+/** What each service and link was tested with, and below that the goals of the whole run. */
 export function Goals({ goals: stored = [], extent, faults = [] }: GoalsProps): VNode | null {
   if (stored.length === 0) return null;
   const goals = stored.map((goal) => (goal.evidence === undefined ? goal : { ...goal, evidence: explainFaultIds(goal.evidence, faults) }));

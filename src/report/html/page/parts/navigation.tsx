@@ -4,7 +4,7 @@ import { goTo } from './frame.tsx';
 
 /** Stays at the top of a run's page. It has buttons instead of anchors, because the address holds the view of the timeline. */
 export function Navigation({ run: { data, findings } }: { readonly run: Run }): VNode {
-  const { goals = [], scenarios = [], results } = data.verdict;
+  const { goals, scenarios, results } = data.verdict;
   const sections = [
     { id: 'report', title: 'Outcome', exists: true },
     { id: 'scenarios', title: 'Scenarios', exists: scenarios.length > 0 },

@@ -38,10 +38,10 @@ interface ScenariosProps {
   readonly timeline: RefObject<HTMLElement | null>;
 }
 
-/** A line for each scenario that ran, the failed ones first. The other scenarios are folded. Earlier releases stored none. */
+/** A line for each scenario that ran, the failed ones first. The other scenarios are folded. */
 export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | null {
   const { verdict } = run.data;
-  const byName = groupBy(verdict.scenarios ?? [], ({ scenario }) => scenario);
+  const byName = groupBy(verdict.scenarios, ({ scenario }) => scenario);
   if (byName.size === 0) return null;
   const played = new Map(playedScenarios(verdict).map((each) => [each.name, each]));
   const resultsOf = (name: string): readonly ScenarioResult[] => byName.get(name) ?? [];

@@ -101,7 +101,7 @@ export type Hit =
 export function layoutFor(run: Run, width: number): Layout {
   const { data, laneCount } = run;
   const { lanes: faultLanes, nextMs: nextFaultMs, count: faultLaneCount } = packSpans(data.faults, FAULT_LANES_MAX);
-  const attempts = (data.verdict.scenarios ?? []).flatMap((result) => result.spans.map((span) => ({ result, span })));
+  const attempts = data.verdict.scenarios.flatMap((result) => result.spans.map((span) => ({ result, span })));
   const scenarios = packSpans(attempts, SCENARIO_LANES_MAX);
   const clientLane = Math.min(Math.max(CLIENTS_HEIGHT / Math.max(1, laneCount), CLIENT_HEIGHT_MIN), CLIENT_HEIGHT_MAX);
   const client = clientLane > 4 ? Math.floor(clientLane) : clientLane;
