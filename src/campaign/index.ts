@@ -36,7 +36,7 @@ export {
   baselineOf,
   gatedEntries,
   type NewBaseline,
-  readBaseline,
+  planHashOf,
   requireReplaceable,
   updateBaselines,
   writeBaseline,

@@ -201,12 +201,18 @@ function withAdditions(lineage: readonly StoredCampaign[]): (StoredCampaign & { 
   }));
 }
 
-/** The path of a baseline differs between machines, so only its content is compared. */
-function demandsOf({ expect, limits, baseline: stored }: Pick<GatedEntry, 'expect' | 'limits' | 'baseline'>): string {
+/** The path of a baseline differs between machines, so only its content is compared, and whether it is old. */
+function demandsOf({ expect, limits, baseline: stored, renew }: Pick<GatedEntry, 'expect' | 'limits' | 'baseline' | 'renew'>): string {
   const sorted = (value: object = {}): unknown[] => Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
   const { baseline, ...others } = limits ?? {};
   const { file: _file, ...ratios } = baseline ?? {};
-  return JSON.stringify([expect ?? null, sorted(others), baseline === undefined ? null : sorted(ratios), sorted(stored)]);
+  return JSON.stringify([
+    expect ?? null,
+    sorted(others),
+    baseline === undefined ? null : sorted(ratios),
+    sorted(stored),
+    renew === undefined,
+  ]);
 }
 
 /** The fields that decide the outcome of a run, or that a gate measures. */

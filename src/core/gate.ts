@@ -163,12 +163,12 @@ export interface BaselineFigures {
   readonly world: string;
   /** Measured for a baseline of format 1: `p99Ms` covers all operations, and medians are compared by the suite's ratios alone. */
   readonly comparesMedians?: true;
-  /** Absent if it was measured before simulated runs had the scenarios, and before the pace of faults followed `timing`. */
-  readonly planVersion?: 2;
+  /** A hash of the scenarios, faults and load of these runs. Absent if they are unknown. */
+  readonly planHash?: string;
   readonly latencyMs: readonly (Ms | null)[];
   readonly p99Ms: readonly (Ms | null)[];
   readonly recoveryMs: readonly (Ms | null)[];
-  /** Absent if an earlier release has measured the baseline. */
+  /** Absent if it was never measured. */
   readonly downtimeMs?: readonly (Ms | null)[];
   readonly okCount: readonly (number | null)[];
   readonly availabilityDuringFaults: readonly (number | null)[];
@@ -212,7 +212,7 @@ export function isOverAllRuns(limit: GateLimitName): boolean {
 }
 
 /**
- * `unmeasured`: there was nothing to measure, so nothing is proven. `deferred`: other shards have the remaining runs, and `faultline merge`
+ * `unmeasured`: there was nothing to measure, or nothing fair to compare with, so nothing is proven. `deferred`: other shards have the remaining runs, and `faultline merge`
  * decides.
  */
 export type GateState = 'met' | 'failed' | 'unmeasured' | 'deferred';
@@ -233,6 +233,8 @@ export interface GateResult {
   readonly allowedValue?: number;
   /** The run concerned, the reason, or what was left out. */
   readonly note?: string;
+  /** If the limit is undecided because its baseline is old: the command that renews the baseline. */
+  readonly renew?: string;
 }
 
 /** What a campaign requires of one entry of its suite, as plain data. The campaign's file stores it for `faultline merge`. */
@@ -244,6 +246,10 @@ export interface GatedEntry {
   readonly limits?: GateLimits;
   /** The baseline's figures for this entry. */
   readonly baseline?: BaselineFigures;
+  /** What a baseline of these runs stores as its `planHash`. */
+  readonly planHash?: string;
+  /** Present if the baseline was measured with other scenarios, faults or load: the command that renews it. */
+  readonly renew?: string;
   readonly place?: MatrixPlace;
   /** Absent: that of the campaign. */
   readonly world?: WorldName;

@@ -57,6 +57,7 @@ const listNames: readonly (keyof BaselineFigures)[] = [
 
 function wrongField(entry: Json): string | undefined {
   if (!isJsonObject(entry) || typeof entry['world'] !== 'string') return 'world';
+  if (entry['planHash'] !== undefined && typeof entry['planHash'] !== 'string') return 'planHash';
   return listNames.find((name) => {
     const list = entry[name];
     if (name === 'downtimeMs' && list === undefined) return false;

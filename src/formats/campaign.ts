@@ -50,7 +50,7 @@ const summary = z.object({
   outcome: outcomeSchema,
   runs: z.array(z.object(runFields)),
   reasons: z.array(text).optional(),
-  gate: z.array(z.object({ limit: text, state: text, measured: text, allowed: text })).optional(),
+  gate: z.array(z.object({ limit: text, state: text, measured: text, allowed: text, renew: text.optional() })).optional(),
   sometimes: z.array(z.object({ name: text, runs: number })).optional(),
   shard: text.optional(),
   error: z.object({ code: text, message: text }).optional(),
@@ -74,6 +74,8 @@ const entry = z.object({
     .catchall(number)
     .optional(),
   baseline: z.object({}).optional(),
+  planHash: text.optional(),
+  renew: text.optional(),
   world: text.optional(),
 });
 

@@ -16,6 +16,7 @@ import {
   outcomeTitle,
   plural,
   readable,
+  renewCommands,
 } from './words/index.ts';
 
 /** GitHub shows at most this many annotations of each level per step. The first annotation has the outcome. */
@@ -54,7 +55,7 @@ export function renderAnnotations(document: CampaignDocument): string {
       ...(described ? detailLines(described) : []),
       ...reasons.slice(isReasonDescribed ? 1 : 0),
     ].join('\n'),
-    commands: described === undefined ? [] : commandLines(problemCommands(described)),
+    commands: commandLines(described === undefined ? renewCommands(gate) : problemCommands(described)),
   };
   // If runs broke or were stopped at a violation, nothing could be measured; the annotations of these runs explain why.
   const isCutShort = outcome === 'broken' || summary.violated === 'property';

@@ -20,6 +20,7 @@ import {
   overviewOfCampaign,
   overviewRows,
   readable,
+  renewCommands,
   stateOfRun,
   whySkipped,
 } from './words/index.ts';
@@ -150,7 +151,7 @@ function caseOfLimit(result: GateResult): Case {
     properties: { measured: result.measured, allowed: result.allowed },
     type: result.limit === 'no-violation' ? 'violation' : 'gate',
     message: describeLimit(result),
-    text: describeLimit(result),
+    text: [describeLimit(result), ...commandLines(renewCommands([result]))].join('\n'),
   };
 }
 

@@ -42,6 +42,7 @@ import {
   plural,
   type RunState,
   readable,
+  renewCommands,
   runStates,
   stateOfRun,
   sumOfCounts,
@@ -165,7 +166,8 @@ function gateSection(gate: readonly GateResult[]): string[] {
     const { state, measured, allowed, note = '' } = result;
     return [gateSigns[state], nameLimit(result), measured, allowed, brief(note, EXPLANATION_CHARS_MAX)];
   });
-  return limits.length === 0 ? [] : ['### Gate', table(['', 'limit', 'measured', 'allowed', ''], rows, limits.length)];
+  const renewals = renewCommands(gate).flatMap(({ label, command }) => [`${label}:`, codeBlock(command)]);
+  return limits.length === 0 ? [] : ['### Gate', table(['', 'limit', 'measured', 'allowed', ''], rows, limits.length), ...renewals];
 }
 
 /** A scenario of a run, or a run of a single scenario. */

@@ -463,6 +463,7 @@ const limit: FieldsOf<GateResult> = {
   measuredValue: 'word',
   allowedValue: 'own',
   note: 'data',
+  renew: 'data',
 };
 
 const findingClass: FieldsOf<FindingClass> = { checker: 'word', rule: 'word', invariant: 'data', anomaly: 'word', service: 'word' };

@@ -41,7 +41,9 @@ const STANDARD_DEVIATIONS = 4;
 /** Fewer groups than this do not show how much a suite varies, so its ratio is applied twice. */
 const GROUPS_MIN = 3;
 
-type FigureName = Exclude<keyof BaselineFigures, 'world' | 'planVersion' | 'comparesMedians' | 'cpuOfOthers' | 'cpuWaiting'>;
+const OLD_BASELINE = 'the baseline is old: it does not record these scenarios, faults and load';
+
+type FigureName = Exclude<keyof BaselineFigures, 'world' | 'planHash' | 'comparesMedians' | 'cpuOfOthers' | 'cpuWaiting'>;
 
 interface ComparedFigure {
   readonly limit: GateLimitName;
@@ -82,7 +84,11 @@ const comparedFigures: readonly ComparedFigure[] = [
 ];
 
 /** The figures of one entry's runs, as a baseline stores them. Undefined if no run measured anything. */
-export function baselineOf(runs: readonly Pick<RunSummary, 'figures' | 'seed'>[], world: WorldName): BaselineFigures | undefined {
+export function baselineOf(
+  runs: readonly Pick<RunSummary, 'figures' | 'seed'>[],
+  world: WorldName,
+  planHash?: string,
+): BaselineFigures | undefined {
   // Sorted by seed, so that each group of the comparison has runs of all seeds.
   const bySeed = [...runs].sort((a, b) => a.seed - b.seed).flatMap(({ figures }) => (figures === undefined ? [] : [figures]));
   if (bySeed.length === 0) return undefined;
@@ -97,7 +103,7 @@ export function baselineOf(runs: readonly Pick<RunSummary, 'figures' | 'seed'>[]
     });
   return {
     world,
-    planVersion: 2,
+    ...defined({ planHash }),
     // Runs of the release that wrote format 1 have no `latencyMs`.
     ...(kept.some(({ latencyMs }) => latencyMs === undefined) ? { comparesMedians: true } : {}),
     latencyMs: list(({ latencyMs }) => latencyMs),
@@ -177,8 +183,15 @@ export class BaselineComparison {
       const stored = measuredOf(baseline?.[figure.key]);
       // A figure that neither side has (a suite without faults has no recovery) is not compared, unless the suite names it.
       const isCompared = measured.length + stored.length > 0 || baseline === undefined || this.#limit.named.includes(figure.ratio);
-      return isCompared ? [this.#compare(figure, measured, stored)] : [];
+      return isCompared ? [this.#undecidedIfOld(this.#compare(figure, measured, stored))] : [];
     });
+  }
+
+  /** Runs with other faults or another load may be worse although the system is the same. */
+  #undecidedIfOld(result: GateResult): GateResult {
+    const { renew } = this.#entry;
+    if (renew === undefined || result.state === 'met' || result.state === 'deferred') return result;
+    return { ...result, state: 'unmeasured', note: `${OLD_BASELINE}; ${result.note}`, renew };
   }
 
   /** The figures that the runs have, and that the baseline lacks because of its age. */

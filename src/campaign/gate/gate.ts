@@ -156,9 +156,18 @@ export class Gate {
 
   #untested(): Pick<CampaignSummary, 'notTested' | 'untested'> {
     const goals = this.#runCount === 1 ? this.#firstGoals : this.goals();
-    const ofLimits = [...this.#uncomparedFigures(), ...this.#leftOutLimits()].map((each) => ({ ...each, briefly: each.what }));
+    const ofLimits = [...this.#oldBaselines(), ...this.#uncomparedFigures(), ...this.#leftOutLimits()].map((each) => ({
+      ...each,
+      briefly: each.what,
+    }));
     const texts = [describeUntested(goals) ?? [], ofLimits.map(({ what, remedy }) => `${what} (${remedy})`)].flat();
     return texts.length === 0 ? {} : { notTested: texts.join('; '), untested: [...listUntested(goals), ...ofLimits] };
+  }
+
+  #oldBaselines(): Omit<Untested, 'briefly'>[] {
+    const commands = new Set([...this.#entries.values()].flatMap(({ entry }) => entry.renew ?? []));
+    const what = 'regressions against a baseline of the same scenarios, faults and load';
+    return [...commands].map((command) => ({ what, remedy: `Renew the old one: ${command}` }));
   }
 
   #uncomparedFigures(): Omit<Untested, 'briefly'>[] {
@@ -262,8 +271,10 @@ interface GatedOptions {
   readonly planned: (entry: SuiteEntry) => GatedEntry['planned'];
   /** Of the entries that name none. */
   readonly world: WorldName;
-  /** The command that measures the baselines again. It ends the error message about an unusable baseline. */
-  readonly measureAnew: string;
+  /** The command that measures the baselines again. */
+  readonly renewCommand: string;
+  /** Undefined for an entry whose runs are not all of one kind. */
+  readonly planHashOf: (entry: SuiteEntry) => string | undefined;
   /** Whether this campaign measures that baseline. Then nothing is compared with it. */
   readonly measures: (file: string) => boolean;
 }
@@ -279,15 +290,24 @@ export function gatedEntries(entries: readonly SuiteEntry[], options: GatedOptio
     const { baseline, ...others } = gate ?? {};
     const file = baselineFileOf(entry);
     const isCompared = file !== undefined && !options.measures(file);
+    const figures = isCompared ? baselineFor(name, file, { ...options, world }, read) : undefined;
+    const planHash = options.planHashOf(entry);
+    const isOld = figures !== undefined && hasChangedSince(figures, entry, planHash);
     return {
       name,
       planned: options.planned(entry),
       ...defined({ expect }),
       ...(gate === undefined ? {} : { limits: isCompared ? gate : others }),
-      ...(!isCompared ? {} : { baseline: baselineFor(name, file, { ...options, world }, read) }),
-      ...defined({ place, world: entry.world }),
+      ...defined({ baseline: figures, planHash, place, world: entry.world }),
+      ...(isOld && { renew: options.renewCommand }),
     };
   });
+}
+
+/** A baseline without a hash does not say what was run. The faults that a user has named are taken to be the same, but not Faultline's choice. */
+function hasChangedSince(baseline: BaselineFigures, { nemesis }: SuiteEntry, planHash: string | undefined): boolean {
+  if (baseline.planHash !== undefined) return baseline.planHash !== planHash;
+  return nemesis.kind === 'random' && nemesis.hasScenarios === true;
 }
 
 /** Undefined if the entry names no baseline, or expects a violation: then its speed says nothing. */
@@ -298,9 +318,10 @@ export function baselineFileOf({ expect, gate }: SuiteEntry): string | undefined
 function baselineFor(
   name: string,
   file: string,
-  { world, measureAnew }: GatedOptions,
+  { world, renewCommand }: GatedOptions,
   read: Map<string, BaselineEntries>,
 ): BaselineFigures {
+  const measureAnew = `To measure it: ${renewCommand}`;
   const entries = read.get(file) ?? readBaseline(file, measureAnew);
   read.set(file, entries);
   const figures = Object.hasOwn(entries, name) ? entries[name] : undefined;
@@ -320,6 +341,7 @@ export interface NewBaseline {
   readonly entry: string;
   readonly file: string;
   readonly world: WorldName;
+  readonly planHash: string;
 }
 
 /**
@@ -331,10 +353,11 @@ export function updateBaselines(baselines: readonly NewBaseline[], runs: readonl
     const entries = baselines.filter((baseline) => baseline.file === file);
     const names = entries.map(({ entry }) => entry);
     const ofFile = runs.filter(({ plan = '', figures }) => names.includes(plan) && figures !== undefined);
-    const measured = entries.flatMap(({ entry: name, world }) => {
+    const measured = entries.flatMap(({ entry: name, world, planHash }) => {
       const figures = baselineOf(
         ofFile.filter(({ plan }) => plan === name),
         world,
+        planHash,
       );
       return figures === undefined ? [] : [[name, figures] as const];
     });

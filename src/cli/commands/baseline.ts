@@ -31,9 +31,18 @@ function store(file: string, folders: readonly string[], suite: string | undefin
   const runs = lineages.flat().flatMap((campaign) => campaign.readRuns());
   const passed = runs.filter(({ outcome, figures }) => outcome === 'pass' && figures !== undefined);
   const names = [...new Set(passed.map(({ plan = '' }) => plan))];
-  const gated = lineages.flat().flatMap(({ record }) => record.entries.map(({ name, world = record.world }) => ({ name, world })));
-  const worldOf = (name: string): WorldName | undefined => gated.find((entry) => entry.name === name)?.world;
-  const entries = Object.fromEntries(names.flatMap((name) => baselineEntry(name, passed, worldOf(name))));
+  const gated = lineages
+    .flat()
+    .flatMap(({ record }) => record.entries.map(({ name, world = record.world, planHash }) => ({ name, world, planHash })));
+  const entries = Object.fromEntries(
+    names.flatMap((name) =>
+      baselineEntry(
+        name,
+        passed,
+        gated.find((entry) => entry.name === name),
+      ),
+    ),
+  );
   if (names.length === 0)
     throw badInput(
       'no-baseline',
@@ -61,9 +70,18 @@ function asLastRun(found: readonly StoredCampaign[]): StoredCampaign[] {
   });
 }
 
-function baselineEntry(name: string, passed: readonly RunSummary[], world: WorldName = 'local'): (readonly [string, BaselineFigures])[] {
+interface MeasuredEntry {
+  readonly world?: WorldName | undefined;
+  readonly planHash?: string | undefined;
+}
+
+function baselineEntry(
+  name: string,
+  passed: readonly RunSummary[],
+  { world = 'local', planHash }: MeasuredEntry = {},
+): (readonly [string, BaselineFigures])[] {
   const ofEntry = passed.filter(({ plan }) => plan === name);
   // Only simulated runs have a digest.
-  const figures = baselineOf(ofEntry, ofEntry.some(({ digest }) => digest !== undefined) ? 'simulated' : world);
+  const figures = baselineOf(ofEntry, ofEntry.some(({ digest }) => digest !== undefined) ? 'simulated' : world, planHash);
   return figures === undefined ? [] : [[name, figures]];
 }

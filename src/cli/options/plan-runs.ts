@@ -15,6 +15,7 @@ import {
   type NewBaseline,
   outstandingRuns,
   type PlannedRun,
+  planHashOf,
   requireReplaceable,
   type SeedShares,
   seedSharesOf,
@@ -60,7 +61,7 @@ import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options
 import { narrowedTo, narrowsToOne, onlyScenarioOf, selectionForScenarios, splitPlanByScenario } from './scenario-entries.ts';
 import { countShardRuns, rerunTemplate, SHARDS_MAX } from './shard.ts';
 import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans, withCurrentKnown } from './stored-plans.ts';
-import { hasScenarios, markOldBaselines, strategyOf } from './strategies.ts';
+import { hasScenarios, strategyOf } from './strategies.ts';
 import {
   chooseCampaignWorld,
   fixedBy,
@@ -117,8 +118,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   if (!subject.entries.some((entry) => onlyScenarioOf(entry) !== undefined)) requireRealJobs(flags, world);
   await enterWorld(world);
   const stored = await storedEntries(subject, flags);
-  const ofSuite = flags.updateBaseline === true ? subject.entries : markOldBaselines(subject.entries, subject.systems, flags, world);
-  const entries = [...stored, ...ofSuite.map((entry) => withVariables(entry, Object.keys(environment), world))];
+  const entries = [...stored, ...subject.entries.map((entry) => withVariables(entry, Object.keys(environment), world))];
   requireListableRuns(entries, flags, world);
   const definition = hashCampaignDefinition(entries, { kind: 'run', world, strategy: flags.explore });
   const isContinuing = flags.lastFailed === true;
@@ -147,9 +147,17 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const planned = (entry: SuiteEntry) => ({ all: Math.max(inAll(entry), inShard(entry)), here: inShard(entry) });
   const part = partOf(flags, '--seed', [['--budget', flags.budget]]);
   const measures = measuredBaselines(flags);
+  const hashOf = (entry: SuiteEntry): string => {
+    const options = {
+      world: entry.world ?? world,
+      strategy: strategyOfJob({ entry }, flags, world),
+      hasUpgrade: flags.upgradeTo !== undefined,
+    };
+    return planHashOf(entry, subject.systems, options);
+  };
   const newBaselines = selectedEntries.flatMap((entry) => {
     const file = baselineFileOf(entry);
-    return file !== undefined && measures(file) ? [{ entry: entry.name, file, world: entry.world ?? world }] : [];
+    return file !== undefined && measures(file) ? [{ entry: entry.name, file, world: entry.world ?? world, planHash: hashOf(entry) }] : [];
   });
   for (const file of new Set(newBaselines.map((each) => each.file))) requireReplaceable(file);
   if (flags.updateBaseline === true && newBaselines.length === 0)
@@ -188,7 +196,13 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     ...defined({ file: subject.file, passHint: subject.passHint }),
     runs: jobs.map(runOf),
     ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, flags, sharesOf, runOf) }),
-    gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, worlds) }),
+    gated: gatedEntries(selectedEntries, {
+      planned,
+      world,
+      measures,
+      renewCommand: renewCommand(suite, flags, worlds, subject.entries.every((entry) => entry.seeds !== undefined) ? undefined : seeds),
+      planHashOf: (entry) => (isStored(entry) ? undefined : hashOf(entry)),
+    }),
     newBaselines,
     world,
     ...defined({ shard, part, rerun: shard && rerunTemplate(`run ${sameArguments(paths, flags, ofShards)}`) }),
@@ -262,17 +276,23 @@ function measuredBaselines({ updateBaseline, shard, lastFailed: continues }: Run
   return (file) => updateBaseline === true || (!isPart && !isCi && !existsSync(file));
 }
 
-/** How to measure the baseline that a suite names. In virtual time the same seed gives the same run, so repeating it is useless. */
-export function measureAnew(
+/**
+ * The command that measures the baselines of a suite. `seeds`: for a suite that has none. In virtual time the same seed gives the same run,
+ * so repeating it is useless.
+ */
+export function renewCommand(
   suite: string | undefined,
-  flags: SubjectFlags & Pick<RunFlags, 'world'>,
+  flags: SubjectFlags & Partial<Pick<RunFlags, 'world' | 'env'>>,
   worlds: readonly WorldName[],
+  seeds?: string,
 ): string {
   const more = [
+    ['--seed', seeds],
+    ...variables(flags),
     ['--world', flags.world],
     ['--repeat', worlds.every((world) => worldNamed(world).deterministic) ? undefined : 5],
   ] as const;
-  return `To measure it: npx faultline run ${sameArguments(suite, { ...flags, bug: [] }, more)} --update-baseline`;
+  return `npx faultline run ${sameArguments(suite, { ...flags, bug: [] }, more)} --update-baseline`;
 }
 
 /** The options that change or select what the suite runs, as text. Undefined if there are none. */
@@ -369,7 +389,7 @@ export function scenarioBaseCommand(
   ])}${stopOption(flags)}`;
 }
 
-function strategyOfJob({ entry, explore }: Job, flags: SubjectFlags, world: WorldName): ExploreStrategy {
+function strategyOfJob({ entry, explore }: Omit<Job, 'seed'>, flags: SubjectFlags, world: WorldName): ExploreStrategy {
   return explore ?? (worldNamed(entry.world ?? world).realProcesses ? (flags.explore ?? 'random') : strategyOf(entry, flags));
 }
 

@@ -14,10 +14,8 @@ const scenarios = 'nemesis: { faults: [partition, kill], scenarios: true }';
 const gate = 'gate: { baseline: baseline.json }';
 const slow = 'config: { electionTimeoutMs: [3000, 6000] }';
 
-function storeBaseline(version: { planVersion?: 2 }): void {
-  const figures = { latencyMs: [], p99Ms: [], recoveryMs: [], okCount: [], availabilityDuringFaults: [], cpuOfOthers: [], cpuWaiting: [] };
-  writeBaseline(join(folder.path, 'baseline.json'), { 's-1': { world: 'simulated', ...version, ...figures } }, 'test');
-}
+const figures = { latencyMs: [], p99Ms: [], recoveryMs: [], okCount: [], availabilityDuringFaults: [], cpuOfOthers: [], cpuWaiting: [] };
+writeBaseline(join(folder.path, 'baseline.json'), { 's-1': { world: 'simulated', ...figures } }, 'test');
 
 describe('run --world simulated', () => {
   const isSwarm = async (flags: Partial<RunFlags>, ...paths: string[]) =>
@@ -34,13 +32,8 @@ describe('run --world simulated', () => {
     expect(await isSwarm({ explore: 'swarm' })).toBe(true);
   });
 
-  it('keeps the swarm that a baseline has measured, until it is updated', async () => {
-    const file = suite(`${scenarios}, ${gate}`);
-    storeBaseline({});
-    expect(await isSwarm({}, file)).toBe(true);
-    expect(await isSwarm({ updateBaseline: true }, file)).toBe(false);
-    storeBaseline({ planVersion: 2 });
-    expect(await isSwarm({}, file)).toBe(false);
+  it('is the same with an old baseline', async () => {
+    expect(await isSwarm({}, suite(`${scenarios}, ${gate}`))).toBe(false);
   });
 });
 
@@ -72,9 +65,8 @@ describe('the pace of drawn faults', () => {
     [2000, `${slow}, timeLimit: 8s, nemesis: { faults: [kill, pause] }`],
     [1000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause], duration: 1s }`],
     [4000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause], interval: 5s }`],
-    [2000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause] }, ${gate}`],
+    [9000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause] }, ${gate}`],
   ])('has faults of %i ms, and each kind, for %s', async (durationMs, entry) => {
-    storeBaseline({});
     const [plan] = await plansOf(flags, suite(entry));
     expect(plan?.aims?.durationMs).toBe(durationMs);
     expect(new Set(plan?.faults.map(({ kind }) => kind))).toEqual(new Set(['kill', 'pause']));

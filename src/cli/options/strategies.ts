@@ -1,8 +1,7 @@
 /** Which strategy draws the plan of a simulated run if `--explore` names none. */
 import { hasGroup } from '../../agenda/index.ts';
-import { baselineFileOf, drawPlan, type ExploreStrategy, readBaseline, type SeedStrategies, seedSharesOf } from '../../campaign/index.ts';
-import { fixedNodesOf, hasDefault, orUndefined, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
-import { systemOf } from '../../run/index.ts';
+import { baselineFileOf, drawPlan, type ExploreStrategy, type SeedStrategies, seedSharesOf } from '../../campaign/index.ts';
+import { fixedNodesOf, hasDefault, orUndefined, type Systems } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { SubjectFlags } from './options.ts';
 import { onlyScenarioOf } from './scenario-entries.ts';
@@ -43,30 +42,4 @@ export function simStrategiesOf(entry: SuiteEntry, flags: SubjectFlags, { system
 
 export function hasScenarios({ nemesis }: SuiteEntry): boolean {
   return nemesis.kind === 'random' && nemesis.hasScenarios === true;
-}
-
-/** An entry whose baseline has no `planVersion` keeps the faults that were measured: it gets edition 0. A file that cannot be read is left to the gate. */
-export function markOldBaselines(
-  entries: readonly SuiteEntry[],
-  systems: Systems,
-  { explore }: SubjectFlags,
-  world: WorldName,
-): SuiteEntry[] {
-  const files = new Set(entries.map(baselineFileOf));
-  const baselines = new Map([...files].map((file) => [file, file === undefined ? undefined : orUndefined(() => readBaseline(file, ''))]));
-  return entries.map((entry) => {
-    const figures = baselines.get(baselineFileOf(entry))?.[entry.name];
-    if (figures === undefined || figures.planVersion !== undefined) return entry;
-    const isSwarm = explore === undefined && !worldNamed(entry.world ?? world).realProcesses;
-    const isCluster = fixedNodesOf(systemOf(systems, entry.system)) === undefined;
-    if (isSwarm && isCluster && hasScenarios(entry))
-      process.stderr.write(
-        `faultline: ${entry.name}: its baseline was measured with --explore swarm, which has no failover scenarios, so these runs use that too. \`run --world simulated --update-baseline\` measures it with the scenarios\n`,
-      );
-    if (entry.edition !== undefined)
-      process.stderr.write(
-        `faultline: ${entry.name}: its baseline is older than edition ${entry.edition}, so it keeps the faults and the load that were measured. \`run --update-baseline\` lifts that\n`,
-      );
-    return { ...entry, edition: 0 };
-  });
 }

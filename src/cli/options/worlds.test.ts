@@ -106,8 +106,15 @@ describe('a suite with a simulated and a real entry', () => {
     const { newBaselines } = await plan(file, { updateBaseline: true });
     expect(newBaselines.map(({ world }) => world)).toEqual(['simulated', 'local']);
 
-    const lists = { latencyMs: [], p99Ms: [], recoveryMs: [], okCount: [], availabilityDuringFaults: [], cpuOfOthers: [], cpuWaiting: [] };
-    const figures = { planVersion: 2, ...lists } as const;
+    const figures = {
+      latencyMs: [],
+      p99Ms: [],
+      recoveryMs: [],
+      okCount: [],
+      availabilityDuringFaults: [],
+      cpuOfOthers: [],
+      cpuWaiting: [],
+    };
     const stored = { 's-virtual': { world: 'simulated', ...figures }, 's-real': { world: 'local', ...figures } } as const;
     writeBaseline(join(folder.path, 'baseline.json'), stored, 'test');
     expect((await plan(file)).gated.map(({ baseline }) => baseline?.world)).toEqual(['simulated', 'local']);

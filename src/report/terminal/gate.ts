@@ -1,7 +1,7 @@
 /** The limits of a gate, each with its figure. */
 import type { GateResult, GateState } from '../../core/index.ts';
-import { brief, type CampaignDocument, compareToLimit, nameLimit, plural, readable } from '../words/index.ts';
-import { type Colors, colorsOf, type TerminalOptions } from './progress.ts';
+import { brief, type CampaignDocument, compareToLimit, nameLimit, plural, readable, renewCommands } from '../words/index.ts';
+import { type Colors, colorsOf, labeled, type TerminalOptions } from './progress.ts';
 import { type Block, block } from './screen.ts';
 
 const WRONG_SHOWN_MAX = 4;
@@ -38,6 +38,7 @@ export function gateBlocks(gate: readonly GateResult[], options: TerminalOptions
       ...shownWrong.map(lineOf),
       ...countIf(wrong.length - shownWrong.length, 'more limit', 'like these').map((text) => `  and ${text}`),
     ]),
+    ...renewCommands(wrong).map(({ command }) => block('command', labeled('to renew', [colors.bold(readable(command))]))),
     block('metLimits', [...shownMet.map(lineOf), ...(counted.length === 0 ? [] : [`  ${signs.deferred} ${counted.join('; ')}`])]),
   ];
 }

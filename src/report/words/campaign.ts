@@ -1,6 +1,7 @@
 import type { CampaignSummary, FaultKind, GatedEntry, GateLimitName, GateResult, RunSummary } from '../../core/index.ts';
 import { brief, getOrInsert, isKnown, isSkipped, type Outcome, type RunVerdict, readable } from '../../core/index.ts';
 import { leadAsFinding, weightOf } from '../../findings/index.ts';
+import type { LabeledCommand } from './next-steps.ts';
 import { formatCount, inconclusiveHeadline, notDecided, plural } from './outcome.ts';
 import { explainFailure, firstLine, oneLine } from './readable.ts';
 
@@ -140,6 +141,12 @@ function countsRuns({ limit }: GateResult): boolean {
 /** The limits that do not hold. `no-violation` is left out, because violations are reported as findings. */
 export function failedLimits(gate: readonly GateResult[]): readonly GateResult[] {
   return gate.filter(({ limit, state }) => limit !== 'no-violation' && state === 'failed');
+}
+
+/** The commands that renew the old baselines of undecided limits. They stand apart from notes, which an output may cut. */
+export function renewCommands(gate: readonly GateResult[] = []): LabeledCommand[] {
+  const commands = new Set(gate.flatMap(({ renew }) => renew ?? []));
+  return [...commands].map((command) => ({ label: 'To renew the baseline', command }));
 }
 
 /** The first limit that does not hold. An expected bug that was not found comes first: without it no other result is reliable. */

@@ -57,20 +57,6 @@ describe('the edition of a plan', () => {
     await expect(editionsOf({ edition }, stored)).rejects.toMatchObject({ code: 'plan-is-whole' });
   });
 
-  it('is 0 with an older baseline, until that is measured again', async () => {
-    const gate = 'gate: { baseline: older.json }';
-    expect(await cli('run', suite(defaults(gate)), ...simulated, '--update-baseline')).toMatchObject({ code: 0 });
-    write('older.json', read('older.json').replace('"planVersion": 2,', ''));
-    const note = expect.stringMatching(/s: its baseline is older than edition 2, .*--update-baseline/);
-    expect(await cli('run', 's.yaml', ...simulated)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('older') });
-
-    const file = suite('edition: 2', defaults(gate));
-    expect(await cli('run', file, ...simulated)).toMatchObject({ code: 0, stderr: note });
-    expect(JSON.parse(read('results/latest/plan.json'))).toMatchObject({ edition: 0 });
-    expect(await cli('run', file, ...simulated, '--update-baseline')).toMatchObject({ code: 0 });
-    expect(await editionsOf({}, file)).toEqual([2]);
-  });
-
   it.each(['0', '3', 'two'])('cannot be %s', async (value) => {
     expect(await cli('run', '--edition', value)).toMatchObject({ code: 254, stderr: expect.stringContaining('Expected 1 or 2') });
     const refusal = expect.stringMatching(/s\.yaml:2:10: edition: expected 1 or 2, got /);

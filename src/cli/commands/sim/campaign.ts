@@ -1,10 +1,12 @@
 /** The implementation of `faultline sim`, loaded only when the command runs. */
 
 import {
+  baselineFileOf,
   gatedEntries,
   hashCampaignDefinition,
   keepFailures,
   ORDERED_SEED_COUNT,
+  planHashOf,
   runCampaign,
   type SimJob,
   selectionOf,
@@ -16,10 +18,10 @@ import { type CampaignReport, formatCampaign } from '../../../report/index.ts';
 import { busyJobsOf, withStoriesOfRun } from '../../../run/index.ts';
 import { countSeeds, type SuiteEntry } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
-import { exactGrepPattern, measureAnew, partOf, scenarioBaseCommand, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
+import { exactGrepPattern, partOf, renewCommand, scenarioBaseCommand, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
 import { narrowedTo, narrowsToOne } from '../../options/scenario-entries.ts';
 import { rerunTemplate } from '../../options/shard.ts';
-import { markOldBaselines, simStrategiesOf, strategyOf } from '../../options/strategies.ts';
+import { simStrategiesOf, strategyOf } from '../../options/strategies.ts';
 import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, subjectWithoutPlans } from '../../options/subject.ts';
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { withRelativeDir } from '../../output/job-log.ts';
@@ -32,7 +34,7 @@ import { campaignSeeds, drawFirstSeed, seedsToRun } from './seeds.ts';
 export async function sim(suite: string | undefined, flags: SimFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
   const subject = await subjectWithoutPlans(suite, flags, 'simulated');
-  const entries = markOldBaselines(withoutResourceLimits(selectEntries(subject.entries, flags)), subject.systems, flags, 'simulated');
+  const entries = withoutResourceLimits(selectEntries(subject.entries, flags));
   requirePossibleFaults(subject, entries, flags, 'simulated');
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
   const askedSeeds = budgetMs === undefined ? campaignSeeds(entries, flags.seed) : drawFirstSeed();
@@ -66,7 +68,12 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
     world: 'simulated',
     measures: () => false,
-    measureAnew: measureAnew(suite, { ...flags, world: 'simulated' }, ['simulated']),
+    renewCommand: renewCommand(suite, { ...flags, world: 'simulated' }, ['simulated']),
+    // The seeds of any other entry may be divided among several strategies.
+    planHashOf: (entry) =>
+      baselineFileOf(entry) === undefined
+        ? undefined
+        : planHashOf(entry, subject.systems, { world: 'simulated', strategy: strategyOf(entry, flags), hasUpgrade: false }),
   });
   const violationsMax = flags.keepGoing === true ? Number.POSITIVE_INFINITY : Number(flags.bail ?? 1);
   const ending = flags.keepGoing === true ? ' --keep-going' : violationsMax > 1 ? ` --bail ${violationsMax}` : '';

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { GateResult, GateState } from '../../../../core/index.ts';
 import type { CampaignPage, ControlRow, EntryRow, FindingGroup, MatrixGrid } from '../../../campaign/page-data.ts';
-import { formatCount, nameLimit, plural, readable, runStates, spaced } from '../../../words/index.ts';
+import { formatCount, nameLimit, plural, readable, renewCommands, runStates, spaced } from '../../../words/index.ts';
 import { Banner, goTo, Panel } from '../parts/frame.tsx';
 import { OverviewList } from '../parts/overview.tsx';
 import { Prose } from '../parts/prose.tsx';
@@ -237,7 +237,7 @@ export function Gate({ gate }: { readonly gate: readonly GateResult[] }): VNode 
                     <span class="sign" aria-hidden="true">
                       {gateSigns[result.state]}
                     </span>
-                    {limitStates[result.state]}
+                    {result.renew === undefined ? limitStates[result.state] : 'old baseline'}
                   </span>
                 </td>
                 <td>{readable(result.measured)}</td>
@@ -247,6 +247,7 @@ export function Gate({ gate }: { readonly gate: readonly GateResult[] }): VNode 
             ))}
           </tbody>
         </table>
+        <Commands commands={renewCommands(limits)} />
       </div>
     </section>
   );

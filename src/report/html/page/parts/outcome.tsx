@@ -26,6 +26,7 @@ import {
   overviewRows,
   plural,
   readable,
+  renewCommands,
   summaryLines,
 } from '../../../words/index.ts';
 import { describeBlame } from '../finding/blame.ts';
@@ -74,7 +75,7 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
       <OverviewList rows={rows.filter(({ lines }) => lines.length > 0)} />
       <Note verdict={verdict} />
       {chips.length === 0 ? null : <Chips label="Figures" items={chips} />}
-      <Commands commands={nextStepCommands(verdict)} />
+      <Commands commands={[...nextStepCommands(verdict), ...renewCommands(verdict.missedLimits)]} />
     </Banner>
   );
 }
