@@ -5,4 +5,4 @@
 export { type BaselineEntries, baselineFormat, parseBaseline } from './baseline.ts';
 export { parseCampaign } from './campaign.ts';
 export { describeNewerFormat } from './newer.ts';
-export { parseVerdict } from './verdict.ts';
+export { outcomeOfVerdict, parseVerdict } from './verdict.ts';

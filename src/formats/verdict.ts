@@ -1,6 +1,6 @@
 /** A `verdict.json`, and the summary of a run that a campaign's file has in its place. */
 import * as z from 'zod';
-import { badInput, isJsonObject, isOutcome, type RunSummary, type RunVerdict } from '../core/index.ts';
+import { badInput, isJsonObject, isOutcome, type Outcome, type RunSummary, type RunVerdict } from '../core/index.ts';
 import { describeNewerFormat } from './newer.ts';
 
 /** Throws bad input for a damaged verdict, and for one of another format. `file` is for the error. */
@@ -16,6 +16,12 @@ export function parseVerdict(value: unknown, file: string): RunVerdict {
   return upgradeRun(value as unknown as RunVerdict);
 }
 
+/** For lists of runs. Nothing else is checked, so a violation stays visible even if the rest of its verdict cannot be read. */
+export function outcomeOfVerdict(value: unknown): Outcome | undefined {
+  const outcome = isJsonObject(value) ? value['outcome'] : undefined;
+  return isOutcome(outcome) ? outcome : undefined;
+}
+
 /** A verdict and its summary get the same upgrade, because `merge` compares them. */
 export function upgradeRun<Run extends RunSummary>(run: Run): Run {
   return { ...run, goals: run.goals ?? [], scenarios: run.scenarios ?? [], checkers: withVacuityReasons(run.checkers) };
@@ -24,7 +30,7 @@ export function upgradeRun<Run extends RunSummary>(run: Run): Run {
 /** Old runs have only the joined text of these reasons, which becomes a single one. */
 function withVacuityReasons(checkers: RunSummary['checkers']): RunSummary['checkers'] {
   const { vacuity } = checkers;
-  if (vacuity?.verdict !== 'unknown' || vacuity.reason === undefined || vacuity.reasons !== undefined) return checkers;
+  if (vacuity?.verdict !== 'unknown' || typeof vacuity.reason !== 'string' || vacuity.reasons !== undefined) return checkers;
   return { ...checkers, vacuity: { ...vacuity, reasons: [vacuity.reason.replace(/^the run proves nothing: /, '')] } };
 }
 
@@ -57,7 +63,7 @@ export const runFields: z.ZodRawShape = {
     .object({ rules: z.array(text), ofCheckers: z.record(text, number).optional(), downtime: z.object({ ms: number }).nullish() })
     .optional(),
   sometimes: z.record(text, z.boolean()).optional(),
-  checkers: z.record(text, z.object({ verdict: text, reason: text.optional() })),
+  checkers: z.record(text, z.object({ verdict: text })),
   faults: z.array(z.object({ kind: text, state: text })),
   goals: z.array(z.object({})).optional(),
   scenarios: z.array(z.object({})).optional(),
@@ -69,6 +75,6 @@ const verdictSchema = z.object({
   build: text,
   durationMs: number,
   faults: z.array(z.object({ id: text, kind: text, state: text, target: z.array(text) })),
-  // The fields of a finding are up to its checker, which may be a user's.
-  results: z.record(text, z.object({ verdict: text, reason: text.optional(), findings: z.array(z.object({})) })),
+  // The reason and the fields of a finding are up to the checker, which may be a user's.
+  results: z.record(text, z.object({ verdict: text, findings: z.array(z.object({})) })),
 });

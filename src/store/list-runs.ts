@@ -1,8 +1,8 @@
-import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync, statSync, unlinkSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, statSync, unlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { badInput, defined, FaultlineError, messageOf, type Outcome, orUndefined } from '../core/index.ts';
+import { outcomeOfVerdict } from '../formats/index.ts';
 import { isRunning, latestLink, parseRunName, runFiles } from './files.ts';
-import { readVerdict } from './open-run.ts';
 
 /** A folder `<plan>/<time>-<seed>` of a results folder. It is a run if it has a `plan.json`. */
 export interface RunFolder {
@@ -26,7 +26,7 @@ export interface RunListing extends RunFolder {
 export function listRuns(root: string): RunListing[] {
   return listRunFolders(root)
     .filter(({ dir }) => isFile(join(dir, runFiles.plan)))
-    .map((run) => ({ ...run, running: isRunning(run.dir), ...defined({ outcome: orUndefined(() => readVerdict(run.dir))?.outcome }) }));
+    .map((run) => ({ ...run, running: isRunning(run.dir), ...defined({ outcome: readOutcome(join(run.dir, runFiles.verdict)) }) }));
 }
 
 /** The folders that are named like runs, newest first. Opens no file and follows no link. */
@@ -50,6 +50,10 @@ function listSubfolders(folder: string): string[] {
 
 function isFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+}
+
+function readOutcome(path: string): Outcome | undefined {
+  return orUndefined(() => outcomeOfVerdict(JSON.parse(readFileSync(path, 'utf8'))));
 }
 
 const SHOWN_MAX = 10;

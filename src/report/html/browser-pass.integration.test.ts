@@ -19,6 +19,17 @@ describe.skipIf(!hasBrowser())('the page of a pass', () => {
     expect(complaints).toEqual([]);
   });
 
+  it('is inconclusive if it misses a limit of an old baseline, and has the command that renews it', async () => {
+    const source = makeRun({ operationCount: 100, outcome: 'pass' });
+    const renew = 'npx faultline run s.yaml --update-baseline';
+    const missed = { limit: 'baseline-ok', state: 'unmeasured', measured: '99 operations', allowed: 'at least 500', renew } as const;
+    const data = collectReport({ ...source, verdict: { ...source.verdict, missedLimits: [missed] } });
+    const { page, complaints } = await openPage('old-baseline.html', (template) => renderReport(data, { template }));
+    expect(await page.locator('h1').textContent()).toMatch(/^Not decided/);
+    expect(await page.locator('.outcome .command code').allTextContents()).toContain(renew);
+    expect(complaints).toEqual([]);
+  });
+
   it('counts a long list of gaps, and names each on request', async () => {
     const source = makeRun({ operationCount: 100, outcome: 'pass' });
     const places = ['api', 'db', 'cache', 'queue', 'mailer'];

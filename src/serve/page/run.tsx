@@ -22,9 +22,10 @@ export function runPage(run: ListedRun, verdict: ShownVerdict | undefined, files
   const address = runAddress(run);
   const status = listedRunStatus(run);
   const word = status === 'expected' ? 'violation, expected by the suite' : stateName(status);
+  const missing = run.outcome === undefined ? 'This run has no verdict' : 'The verdict of this run cannot be read';
   const [headline, lede] = run.running
     ? ['This run is in progress', 'Its live view shows the current state.']
-    : ['This run has no verdict', 'It ended early. “faultline check” checks what was recorded.'];
+    : [missing, 'It ended early. “faultline check” checks what was recorded.'];
   const plan = <a href={`/?q=${encodeURIComponent(`plan:${run.plan}`)}`}>{run.plan}</a>;
   return (
     <Layout title={`${run.plan}, seed ${run.seed}`} parent={plan} name={run.name} aside={formatStart(run)}>

@@ -15,7 +15,7 @@ import {
   type RunVerdict,
 } from '../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../findings/index.ts';
-import { parseVerdict } from '../../formats/index.ts';
+import { outcomeOfVerdict, parseVerdict } from '../../formats/index.ts';
 import { brief, type CampaignDocument, describeCampaign, explainOutcome, oneLine } from '../../report/index.ts';
 import { runFiles } from '../../store/index.ts';
 
@@ -70,6 +70,7 @@ export interface Latency {
 
 interface Unreadable {
   readonly trouble: string;
+  readonly outcome?: Outcome;
 }
 
 /** Undefined if the run has no verdict. */
@@ -80,7 +81,7 @@ export function readVerdict(dir: string): ShownVerdict | Unreadable | undefined 
   try {
     return shownVerdict(parseVerdict(value, runFiles.verdict));
   } catch (error) {
-    return { trouble: brief(`${runFiles.verdict}: ${messageOf(error)}`, TEXT_CHARS_MAX) };
+    return { trouble: bounded(`${runFiles.verdict}: ${messageOf(error)}`), ...defined({ outcome: outcomeOfVerdict(value) }) };
   }
 }
 
@@ -135,7 +136,7 @@ function shownCheckers(results: RunVerdict['results']): ShownVerdict['checkers']
     .map(([name, { verdict, reason }]) => ({
       name: brief(name, HEADLINE_CHARS_MAX),
       verdict: bounded(verdict),
-      ...defined({ reason: reason && bounded(reason) }),
+      ...(typeof reason === 'string' && { reason: bounded(reason) }),
     }));
 }
 
@@ -253,7 +254,7 @@ const NAME_CHARS_MAX = 100;
 const BUGS_MAX = 10;
 
 function verdictFacts(verdict: ShownVerdict | Unreadable | undefined): Partial<RunFacts> {
-  if (verdict === undefined || 'trouble' in verdict) return {};
+  if (verdict === undefined || 'trouble' in verdict) return defined({ outcome: verdict?.outcome });
   const { outcome, durationMs, ops, faults, resultLine, expected, skipped, latency, downtimeMs } = verdict;
   const p99 = slowest(latency);
   return {

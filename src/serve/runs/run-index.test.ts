@@ -96,11 +96,11 @@ describe('RunIndex', () => {
     expect(search(index.listing.runs, 'outcome:violation')).toHaveLength(1);
   });
 
-  it('says why a verdict cannot be read', async () => {
-    writeFileSync(join(store(1, undefined), 'verdict.json'), verdictText({ ops: [] }));
+  it('says why a verdict cannot be read, and keeps its outcome', async () => {
+    writeFileSync(join(store(1, undefined), 'verdict.json'), verdictText({ outcome: 'violation', ops: [] }));
     writeFileSync(join(store(2, undefined), 'verdict.json'), verdictText({ format: 2 }));
     const index = new RunIndex(root);
-    expect(await read(index)).toEqual(['2 none', '1 none']);
+    expect(await read(index)).toEqual(['2 pass', '1 violation']);
     expect(index.listing.runs.map(({ trouble }) => trouble)).toEqual([
       expect.stringContaining('a newer version of Faultline'),
       expect.stringContaining('`ops` is missing or invalid'),
