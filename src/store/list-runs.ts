@@ -1,6 +1,7 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, statSync, unlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { badInput, defined, FaultlineError, isJsonObject, isOutcome, messageOf, type Outcome, orUndefined } from '../core/index.ts';
+import { badInput, defined, FaultlineError, messageOf, type Outcome, orUndefined } from '../core/index.ts';
+import { outcomeOfVerdict } from '../formats/index.ts';
 import { isRunning, latestLink, parseRunName, runFiles } from './files.ts';
 
 /** A folder `<plan>/<time>-<seed>` of a results folder. It is a run if it has a `plan.json`. */
@@ -52,9 +53,7 @@ function isFile(path: string): boolean {
 }
 
 function readOutcome(path: string): Outcome | undefined {
-  const verdict = orUndefined((): unknown => JSON.parse(readFileSync(path, 'utf8')));
-  const outcome = isJsonObject(verdict) ? verdict['outcome'] : undefined;
-  return isOutcome(outcome) ? outcome : undefined;
+  return orUndefined(() => outcomeOfVerdict(JSON.parse(readFileSync(path, 'utf8'))));
 }
 
 const SHOWN_MAX = 10;

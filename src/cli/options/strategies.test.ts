@@ -1,6 +1,7 @@
+import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeFolder } from '../../../test/support/resources.ts';
-import { strategyOfSeed } from '../../campaign/index.ts';
+import { strategyOfSeed, writeBaseline } from '../../campaign/index.ts';
 import { plansOf, writeEntries } from '../test-support/planning.ts';
 import type { RunFlags } from './options.ts';
 import { simStrategiesOf } from './strategies.ts';
@@ -12,6 +13,9 @@ const suite = (entry: string) => writeEntries(folder.path, entry);
 const scenarios = 'nemesis: { faults: [partition, kill], scenarios: true }';
 const gate = 'gate: { baseline: baseline.json }';
 const slow = 'config: { electionTimeoutMs: [3000, 6000] }';
+
+const figures = { latencyMs: [], p99Ms: [], recoveryMs: [], okCount: [], availabilityDuringFaults: [], cpuOfOthers: [], cpuWaiting: [] };
+writeBaseline(join(folder.path, 'baseline.json'), { 's-1': { world: 'simulated', ...figures } }, 'test');
 
 describe('run --world simulated', () => {
   const isSwarm = async (flags: Partial<RunFlags>, ...paths: string[]) =>
@@ -26,6 +30,10 @@ describe('run --world simulated', () => {
     expect(await isSwarm({ nemesis: 'kill' })).toBe(true);
     expect(await isSwarm({}, suite('nemesis: { faults: [kill] }'))).toBe(true);
     expect(await isSwarm({ explore: 'swarm' })).toBe(true);
+  });
+
+  it('is the same with an old baseline', async () => {
+    expect(await isSwarm({}, suite(`${scenarios}, ${gate}`))).toBe(false);
   });
 });
 
@@ -55,6 +63,7 @@ describe('the pace of drawn faults', () => {
     [2000, `${slow}, timeLimit: 8s, nemesis: { faults: [kill, pause] }`],
     [1000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause], duration: 1s }`],
     [4000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause], interval: 5s }`],
+    [9000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause] }, ${gate}`],
   ])('has faults of %i ms, and each kind, for %s', async (durationMs, entry) => {
     const [plan] = await plansOf(flags, suite(entry));
     expect(plan?.aims?.durationMs).toBe(durationMs);
