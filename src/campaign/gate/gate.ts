@@ -304,10 +304,10 @@ export function gatedEntries(entries: readonly SuiteEntry[], options: GatedOptio
   });
 }
 
-/** A baseline without a hash does not say what was run. The faults that a user has named are taken to be the same, but not Faultline's choice. */
+/** A baseline without a hash does not say what was run. A written schedule is taken to be the same, but not faults that Faultline chooses. */
 function hasChangedSince(baseline: BaselineFigures, { nemesis }: SuiteEntry, planHash: string | undefined): boolean {
   if (baseline.planHash !== undefined) return baseline.planHash !== planHash;
-  return nemesis.kind === 'random' && nemesis.hasScenarios === true;
+  return nemesis.kind === 'random';
 }
 
 /** Undefined if the entry names no baseline, or expects a violation: then its speed says nothing. */

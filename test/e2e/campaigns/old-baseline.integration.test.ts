@@ -114,7 +114,7 @@ describe('a baseline with a hash', () => {
 describe('a baseline without a hash', () => {
   it.each([
     ['a written schedule', 1, {}],
-    ['named faults', 1, { nemesis: { faults: ['kill'], interval: '1s', duration: '300ms' } }],
+    ['named faults', 2, { nemesis: { faults: ['kill'], interval: '1s', duration: '300ms' } }],
     ['scenarios', 2, { nemesis: { scenarios: true } }],
     ['named faults and scenarios', 2, { nemesis: { faults: ['kill'], scenarios: true } }],
   ])('gives a missed limit of an entry with %s the exit code %i', async (_, code, more) => {
