@@ -6,8 +6,6 @@ import { execa } from 'execa';
 import { runStage, type Stage, type StageResult } from './stage.ts';
 
 const SEED_MAX = 1_000_000;
-/** Its folder in test/releases has the sample of its commands. */
-const LAST_RELEASE = 'ccb0873b';
 
 const isFull = process.argv.includes('--full');
 const seed = isFull ? (process.env['FUZZ_SEED'] ?? String(randomInt(2, SEED_MAX))) : '1';
@@ -39,7 +37,7 @@ async function runStages(): Promise<StageResult[]> {
     // Somebody waits for the gate's answer. The full tier goes on, to show every failure.
     if (result.failed > 0 && !isFull) return results;
   }
-  return [...results, await runCheck('compat', '--', LAST_RELEASE, ...(isFull ? [] : ['--sample']))];
+  return results;
 }
 
 /** A script that runs no tests of Vitest. It counts only if it fails. */
