@@ -26,10 +26,6 @@ inputs:
   junit:
     description: Where the JUnit file is written
     default: results/junit.xml
-  version:
-    description: The version that the workflow expects; a warning if another one runs
-    deprecationMessage: The version is chosen by your package.json, or else by the ref in `uses`
-    default: latest
   artifact:
     description: Name of the artifact that keeps the runs; empty keeps none
     default: ''
@@ -59,7 +55,6 @@ runs:
         FAULTLINE_ARGS: ${{ inputs.args }}
         FAULTLINE_RESULTS: ${{ inputs.results }}
         FAULTLINE_JUNIT: ${{ inputs.junit }}
-        FAULTLINE_VERSION: ${{ inputs.version }}
       run: bash "$GITHUB_ACTION_PATH/action/run.sh"
     - if: always() && inputs.artifact != ''
       uses: actions/upload-artifact@v7

@@ -34,11 +34,6 @@ if [ ! -x "$faultline" ]; then
   fi
 fi
 
-if [ "$status" -eq 0 ] && [ "${FAULTLINE_VERSION:-latest}" != latest ]; then
-  version=$("$faultline" --version)
-  [ "$version" = "$FAULTLINE_VERSION" ] || echo "::warning::Faultline $version runs, not the one that the deprecated input 'version' names"
-fi
-
 [ "$status" -eq 0 ] && { "$faultline" "${arguments[@]}" || status=$?; }
 
 if [ -n "${GITHUB_OUTPUT:-}" ]; then

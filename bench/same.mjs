@@ -107,7 +107,7 @@ async function outputsOf(checkout) {
     'merge',
     'merge',
     ...new Set(shards),
-    '--out',
+    '--output',
     'checked/merged',
     '--reporter',
     'json,junit=checked/junit.xml,markdown=checked/summary.md',

@@ -2,8 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { longFileBytes, ParseError, parseHistory } from 'porcupine-wasm';
+import { ParseError, parseHistory } from 'porcupine-wasm';
 import { readLongHistory, streamEvents } from 'porcupine-wasm/files';
+import { longFileBytes } from 'porcupine-wasm/internal/reading';
 import { afterAll, describe, expect, it } from 'vitest';
 import { drawUnit, FaultlineError } from '../src/core/index.ts';
 import { checkHistoryFile } from './index.ts';

@@ -1,5 +1,5 @@
 /** Pairs the events of a history into operations, and tells which of them are final reads. */
-import { fieldNames, plainName } from 'porcupine-wasm';
+import { fieldNames, plainName } from 'porcupine-wasm/internal/reading';
 import { addTo, decodeInteger, isJsonObject, type Json } from '../../src/core/index.ts';
 import { furtherData } from '../recorded/index.ts';
 import { Budget } from './budget.ts';

@@ -3,7 +3,7 @@
  * if the queue was drained, and if no dequeue with an unknown outcome can have taken the element. If one can, the verdict is unknown.
  */
 
-import { saysEmpty } from 'porcupine-wasm';
+import { saysEmpty } from 'porcupine-wasm/internal/reading';
 import { type Json, sameJson } from '../../src/core/index.ts';
 import { aboutKey, type Citation, COUNTED_MAX, type Conclusion, citing, type Model, type Promises, type Violations } from './model.ts';
 import { gapInFinalReads, NEVER, type Operation, type OperationLog } from './operations.ts';

@@ -2,7 +2,7 @@
  * Checks streams of changes. Writes, watches and snapshots each show a part of one log, which is put together first. Every answer is then
  * compared with that log. Revisions may have gaps, so a change is missed only if some operation shows that it exists.
  */
-import { fieldNames } from 'porcupine-wasm';
+import { fieldNames } from 'porcupine-wasm/internal/reading';
 import { addTo, firstIndex, isJsonObject, sameJson } from '../../src/core/index.ts';
 import { type Citation, type Conclusion, citing, type Model, Violations } from './model.ts';
 import { gapInFinalReads, NEVER, noneIsFinal, type Operation, type OperationLog } from './operations.ts';

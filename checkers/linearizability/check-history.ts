@@ -4,8 +4,6 @@ import {
   type ColumnHistory,
   describeMinimum,
   type FailedCas,
-  fileModels,
-  hasSeveralLines,
   type Minimum,
   type Model,
   minimize,
@@ -18,7 +16,7 @@ import {
   withInit,
 } from 'porcupine-wasm';
 import { freeMemoryBytes, mustFitMemory, readLongHistory } from 'porcupine-wasm/files';
-import { checkObjectColumns, checkObjectEvents, objectVocabulary } from 'porcupine-wasm/internal/reading';
+import { checkObjectColumns, checkObjectEvents, fileModels, hasSeveralLines, objectVocabulary } from 'porcupine-wasm/internal/reading';
 import {
   badInput,
   boundFindings,

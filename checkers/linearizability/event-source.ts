@@ -1,4 +1,5 @@
-import { type ColumnHistory, type Evidence, eventAt, eventTypes, hasSeveralLines, nothing, type ParsedEvent } from 'porcupine-wasm';
+import { type ColumnHistory, type Evidence, eventAt, eventTypes, nothing, type ParsedEvent } from 'porcupine-wasm';
+import { hasSeveralLines } from 'porcupine-wasm/internal/reading';
 import type { Contradiction } from '../../src/core/index.ts';
 import { type ClientEvent, defined, type HistoryEvent, type Json, type OperationView } from '../../src/core/index.ts';
 import { type Places, viewOperation } from './operation-view.ts';

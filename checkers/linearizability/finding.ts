@@ -1,13 +1,5 @@
-import {
-  type CheckOptions,
-  type CheckResult,
-  check,
-  type Evidence,
-  evidenceAt,
-  explain,
-  type Model,
-  type PartitionResult,
-} from 'porcupine-wasm';
+import { type CheckOptions, type CheckResult, check, type Evidence, explain, type Model, type PartitionResult } from 'porcupine-wasm';
+import { evidenceAt } from 'porcupine-wasm/internal/reading';
 import type { SmallestProof } from '../../src/core/index.ts';
 import {
   type Anomaly,

@@ -1,8 +1,9 @@
 /** For checkers that take events one at a time, and store them in their own way. */
 
-import { checkReadings, hasSeveralLines, type ParsedEvent, type RecordedHistory } from 'porcupine-wasm';
+import type { ParsedEvent, RecordedHistory } from 'porcupine-wasm';
 import { freeMemoryBytes, streamEvents } from 'porcupine-wasm/files';
 import type { ReadingLog } from 'porcupine-wasm/internal/reading';
+import { checkReadings, hasSeveralLines } from 'porcupine-wasm/internal/reading';
 import { defined, type Verdict } from '../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from './check-source.ts';
 import { RefusedEvent } from './check-source.ts';

@@ -5,7 +5,7 @@
  * each other version is its parent plus one element. So a list is stored once, however often it is read. The versions of a register are the
  * children of its root.
  */
-import { words } from 'porcupine-wasm';
+import { words } from 'porcupine-wasm/internal/reading';
 import { addTo, isJsonObject, type Json } from '../../src/core/index.ts';
 import { Column, NONE, PairTable } from './columns.ts';
 

@@ -1,6 +1,7 @@
 /** Checks transactions that were recorded elsewhere: a history file in any format that `faultline check` reads, or records in memory. */
-import { exampleOperationsLimit, type ParsedEvent } from 'porcupine-wasm';
+import type { ParsedEvent } from 'porcupine-wasm';
 import { mustFitMemory } from 'porcupine-wasm/files';
+import { exampleOperationsLimit } from 'porcupine-wasm/internal/reading';
 import {
   badInput,
   defaultConsistency,

@@ -111,14 +111,14 @@ export interface RunOptions extends CommonOptions {
   readonly repeat?: number;
   readonly updateBaseline?: boolean;
   /** Runs on real processes at one time. `auto`: as many as the machine has room for. Default: 1. */
-  readonly jobs?: number | 'max' | 'auto';
+  readonly jobs?: number | 'auto';
   /** Runs new seeds until this time is over: `10m`, or a number of seconds. */
   readonly budget?: string | number;
 }
 
 export interface SimulateOptions extends CommonOptions {
   /** Worker threads. Default: one for each core. */
-  readonly jobs?: number | 'max' | 'auto';
+  readonly jobs?: number | 'auto';
   /** Simulate new seeds until this time is over, like `10m`. */
   readonly budget?: string;
 }
@@ -142,7 +142,7 @@ export interface CrashOptions extends Pick<CommonOptions, SystemOption | 'known'
   readonly timeout?: string | number;
   readonly seed?: number;
   /** Default: `auto`. */
-  readonly jobs?: number | 'max' | 'auto';
+  readonly jobs?: number | 'auto';
 }
 
 /** Crashes a program at every file operation, like `faultline crash`. The findings and the coverage are in `runs[0].crash`. */

@@ -137,8 +137,6 @@ export interface Finding {
    * wrong from then on.
    */
   readonly harm?: 'split' | 'lost' | 'key';
-  /** @deprecated It has no effect: the earlier of two findings comes first. */
-  readonly topic?: string;
   readonly key?: string;
   /** The name of the invariant or assertion that does not hold. */
   readonly invariant?: string;

@@ -59,9 +59,9 @@ export type LinkRule =
    */
   | { readonly kind: 'hold'; readonly count?: number; readonly distinct?: boolean; readonly match?: FrameMatch }
   /** A chunk of a stream is delivered in two parts. */
-  | ({ readonly kind: 'fragment' } & OfWholeLink)
+  | { readonly kind: 'fragment' }
   /** The open connections between the two ends lose every packet, also after the rule has ended. */
-  | ({ readonly kind: 'blackhole' } & OfWholeLink)
+  | { readonly kind: 'blackhole' }
   /**
    * The link carries only `bytesPerSecond`: a message arrives once all earlier messages and all of its own bytes have passed. Messages that
    * still wait when the rule ends are delivered at once.
@@ -70,12 +70,6 @@ export type LinkRule =
   /** New connections are refused; open ones stay. */
   | { readonly kind: 'refuse' }
   | ResetRule;
-
-/** Such a rule selects no messages. Code for earlier releases may still read these fields. */
-interface OfWholeLink {
-  readonly probability?: never;
-  readonly match?: never;
-}
 
 /**
  * Breaks connections between the two ends of the link, whichever of them dialled. A request is what the side that dialled sends, and its

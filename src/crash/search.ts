@@ -58,7 +58,7 @@ export interface SearchOptions {
   readonly budgetMs: Ms;
   /** The limit of a check. Default: measured. */
   readonly limitMs: Ms | undefined;
-  readonly jobs: number | 'max' | 'auto';
+  readonly jobs: number | 'auto';
   readonly shard: Shard | undefined;
   readonly known?: readonly KnownFinding[];
   /** Gets the folders of the findings. */

@@ -67,7 +67,8 @@ export function applyRules(
     for (let ruleIndex = 0; ruleIndex < there.rules.length; ruleIndex += 1) {
       const linkRule = there.rules[ruleIndex] as LinkRule;
       if (!isMessageRule(linkRule) || packetShareOf(linkRule) !== undefined) continue;
-      if (appliesTo?.(linkRule) === false || !matches(frame, linkRule.match)) continue;
+      if (appliesTo?.(linkRule) === false) continue;
+      if (linkRule.kind !== 'fragment' && !matches(frame, linkRule.match)) continue;
       picked = true;
       const draw = (purpose: string): number =>
         drawUnit(seed, there.fault.id, there.linkKey, frame.type, ordinal, ruleIndex === 0 ? purpose : `${purpose}#${ruleIndex}`);

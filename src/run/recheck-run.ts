@@ -30,7 +30,7 @@ import {
 import { quote } from '../report/index.ts';
 import { openRun, parseRunName, type RunReader, runFiles, writeAtomically } from '../store/index.ts';
 import { parsePlan } from '../suite/index.ts';
-import { guardWorkload } from '../system/index.ts';
+import { guardWorkload } from '../system/resolve.ts';
 import { doubts } from './checks/discount.ts';
 import { openCheckers, withRules } from './checks/open-checkers.ts';
 import { judgeGoals } from './goals/goal.ts';

@@ -41,7 +41,7 @@ interface JobBounds {
 
 /** Undefined for one job: such runs need no worker processes. `bounds`: of `auto`. */
 export function jobLimitOf(
-  jobs: number | 'max' | 'auto' = 1,
+  jobs: number | 'auto' = 1,
   bounds: JobBounds = { least: 1, most: JOBS_PER_CORE_MAX * usableCores() },
 ): JobLimit | undefined {
   if (jobs === 'auto') return automaticLimit(bounds);
@@ -50,7 +50,7 @@ export function jobLimitOf(
 }
 
 /** The number of jobs that never wait, like simulated runs. The machine has room for one on each core. */
-export function busyJobsOf(jobs: number | 'max' | 'auto'): number {
+export function busyJobsOf(jobs: number | 'auto'): number {
   return typeof jobs === 'number' ? jobs : usableCores();
 }
 

@@ -335,7 +335,6 @@ export const findingShape: Shape = {
     mayHide: 'data',
   },
   harm: 'own',
-  topic: 'word',
   key: 'data',
   invariant: 'data',
   knownReason: 'data',

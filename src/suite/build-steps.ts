@@ -1,4 +1,4 @@
-import { type AnyFault, builtInKindOf, defined, type FaultSpec, type FaultStep, type Ms, onNodes, type When } from '../core/index.ts';
+import { type AnyFault, defined, type FaultSpec, type FaultStep, faultKindOf, type Ms, onNodes, type When } from '../core/index.ts';
 import { badValue, type Path, type Problem } from './problems.ts';
 import { nameInSuite } from './shared-schema.ts';
 import type { Duration, FileFault, FileStep, FileTiming, FileUntil } from './suite.ts';
@@ -76,7 +76,7 @@ function buildWhen({ at, event, match, occurrence, within, after }: FileUntil, b
 
 /** `between` is a short form for `from`, `to` and `bothWays`. A partition between two ends drops all that they send each other. */
 function withoutBetween({ between, ...step }: FileFault, builder: Builder): FileFault {
-  const ends = step.kind === 'partition' ? ['shape'] : Object.hasOwn(builtInKindOf(step)?.fields ?? {}, 'from') ? ['from', 'to'] : [];
+  const ends = step.kind === 'partition' ? ['shape'] : Object.hasOwn(faultKindOf(step.kind)?.fields ?? {}, 'from') ? ['from', 'to'] : [];
   const wrong = [...ends, ...(between === undefined ? [] : ['target'])].find(
     (end) => (step[end] === undefined) === (between === undefined),
   );
@@ -88,7 +88,7 @@ function withoutBetween({ between, ...step }: FileFault, builder: Builder): File
 
 function buildFault(given: FileFault, builder: Builder): FaultSpec {
   const step = withoutBetween(given, builder);
-  const { fields, either }: Pick<AnyFault, 'fields' | 'either'> = builtInKindOf(step) ?? { fields: onNodes };
+  const { fields, either }: Pick<AnyFault, 'fields' | 'either'> = faultKindOf(step.kind) ?? { fields: onNodes };
   if (either?.every((field) => step[field] === undefined)) {
     builder.problem(`expected ${either.map((field) => `\`${field}\``).join(', ')} or both, got neither`);
   }

@@ -41,7 +41,7 @@ gate:
     });
   });
 
-  it.each(['p99: 500', 'recovery: "500"', 'p99DuringFaults: 2'])('requires a unit for a duration: %s', (limit) => {
+  it.each(['p99: 500', 'p99: 2', 'recovery: "500"', 'p99DuringFaults: 2'])('requires a unit for a duration: %s', (limit) => {
     expect(() => read(`name: s\nsystem: raft\nworkload: kv\ngate: { ${limit} }\n`)).toThrow(
       /^gate\.\w+: expected a duration with its unit, like 500ms or 2s/,
     );

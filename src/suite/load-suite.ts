@@ -1,7 +1,6 @@
-import { badInput, defined, type FaultlineError, formatLocation, messageOf } from '../core/index.ts';
+import { badInput, defined, type FaultlineError, messageOf } from '../core/index.ts';
 import { buildEntry, buildPlans } from './build-entry.ts';
 import { filePathOf } from './build-steps.ts';
-import { upgradeSuite } from './deprecated.ts';
 import { expandEntries } from './expand-entries.ts';
 import { nestingProblem, readInputFile } from './input-file.ts';
 import { problemsOf } from './issues.ts';
@@ -9,7 +8,6 @@ import { knownProblemsOfSuite } from './known-findings.ts';
 import {
   combineProblems,
   type FaultProblem,
-  type PlacedProblem,
   type Problem,
   placeProblems,
   readDocument,
@@ -68,8 +66,7 @@ export function parseSuite(text: string, file: string, known: KnownNames): Suite
   const plans = buildPlans(suite, file, found);
   throwProblems(placeProblems(found, 'suite', document.placeOf));
   const { name, description } = suite;
-  const warnings = document.warnings.map(({ place, message }) => `${formatLocation(place)}: ${message}`);
-  return { file, name, ...defined({ description, plans }), entries: built, ...(warnings.length === 0 ? {} : { warnings }) };
+  return { file, name, ...defined({ description, plans }), entries: built };
 }
 
 /** The mistakes in faults of a suite that was loaded, as one error at the first place. `entry` is the zero-based index of the entry. */
@@ -107,13 +104,13 @@ function readSuite(file: string): string {
   }
 }
 
-/** The suite as plain data of bounded depth, in today's spelling. */
-function openSuite(text: string, file: string): SourceDocument & { readonly warnings: readonly PlacedProblem[] } {
+/** The suite as plain data of bounded depth. */
+function openSuite(text: string, file: string): SourceDocument {
   const document = readDocument(text, file);
   throwProblems(document.problems);
   const nesting = nestingProblem(document.value, SUITE_DEPTH_MAX);
   if (nesting !== undefined) throwProblems(placeProblems([nesting], 'suite', document.placeOf));
-  return { ...document, warnings: placeProblems(upgradeSuite(document.value), 'suite', document.placeOf) };
+  return document;
 }
 
 function validate(document: SourceDocument, file: string, { systemFaults }: KnownNames): SuiteFile {

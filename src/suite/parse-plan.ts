@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import {
   badInput,
-  builtInKindOf,
   type CorePlan,
   canServe,
   consistencyLevels,
@@ -12,6 +11,7 @@ import {
   type FaultSpec,
   type FaultStep,
   faultKinds,
+  isFaultlinesKind,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -113,9 +113,14 @@ function withFaultsOfSystem(parsed: ReturnType<typeof planSchema.safeParse>, val
 
 function isOfSystem(step: unknown): step is JsonObject & { readonly kind: string } {
   if (!isJsonObject(step) || typeof step['kind'] !== 'string') return false;
-  if (builtInKindOf({ ...step, kind: step['kind'] }) !== undefined) return false;
+  if (isFaultlinesKind(step['kind']) && !isStoredFaultOfModule(step)) return false;
   // A step with a field like `shape` has a misspelt kind of Faultline's.
   return !Object.values(faultKinds).some(({ fields }) => Object.keys(fields).some((field) => field !== 'target' && field in step));
+}
+
+/** Up to 0.5.0, a module's fault could have these names. Faultline's own steps of these kinds have no `target`. */
+function isStoredFaultOfModule(step: JsonObject): boolean {
+  return (step['kind'] === 'fragment' || step['kind'] === 'blackhole') && 'target' in step;
 }
 
 /** The mistakes in faults of a plan that was parsed, as one error at the first place. */

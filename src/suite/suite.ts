@@ -34,8 +34,6 @@ export interface Suite {
   readonly description?: string;
   readonly entries: readonly SuiteEntry[];
   readonly plans?: SuitePlans;
-  /** About deprecated spellings, each with its place. */
-  readonly warnings?: readonly string[];
 }
 
 /** The stored plans of a suite, and what the top of its file requires of them. */

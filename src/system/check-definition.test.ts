@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkDefinition, defineSystem } from './define-system.ts';
+import { checkSystem, defineSystem } from './define-system.ts';
 
 const jobs = {
   name: 'jobs',
@@ -13,7 +13,7 @@ const withCommand = (name: string, more: object) => ({ ...least, commands: { [na
 const withFault = (more: object) => ({ ...least, faults: { save: { description: 'x', begin: { method: 'POST', path: '/' }, ...more } } });
 const least = { name: 'mine', launch: () => ({ file: 'x', args: [] }), client: () => ({}) };
 
-describe('checkDefinition', () => {
+describe('checkSystem', () => {
   it.each([
     ['nothing', undefined, 'expected an object that describes a system (name, launch, client, ...), got nothing'],
     ['a promise', Promise.resolve(least), 'got a promise'],
@@ -21,7 +21,6 @@ describe('checkDefinition', () => {
     ['no name', { ...least, name: undefined }, 'name: expected a name of at most 40'],
     ['a name like a path', { ...least, name: './mine' }, 'got "./mine"'],
     ['a name that is too long', { ...least, name: 'x'.repeat(41) }, 'name: '],
-    ['no launch', { ...least, launch: undefined }, 'launch: expected a function, got nothing'],
     ['an invalid client', { ...least, client: { attempt: () => {} } }, 'client: expected a function, got '],
     ['a misspelt field', { ...least, convergd: () => true }, 'convergd: expected no field of this name; did you mean "converged"?'],
     ['an unknown field', { ...least, zebra: 1 }, 'zebra: expected no field of this name; a system has name, client, description'],
@@ -106,13 +105,13 @@ describe('checkDefinition', () => {
     ],
     ['roles that are no names', { ...least, roles: ['the first'] }, 'roles: expected a list of names'],
   ])('reports %s with the expected and the actual value', (_, value, words) => {
-    expect(checkDefinition(value).join('\n')).toContain(words);
+    expect(checkSystem(value).join('\n')).toContain(words);
   });
 
   it('accepts a valid definition, with and without defaults', () => {
-    expect(checkDefinition(least)).toEqual([]);
-    expect(checkDefinition(withJobs({ final: ['list'] }))).toEqual([]);
-    expect(checkDefinition(withJobs({ model: 'mutex', operations: { acquire: { weight: 1 }, release: { weight: 1 } } }))).toEqual([]);
-    expect(checkDefinition(defineSystem(least as unknown as Parameters<typeof defineSystem>[0]))).toEqual([]);
+    expect(checkSystem(least)).toEqual([]);
+    expect(checkSystem(withJobs({ final: ['list'] }))).toEqual([]);
+    expect(checkSystem(withJobs({ model: 'mutex', operations: { acquire: { weight: 1 }, release: { weight: 1 } } }))).toEqual([]);
+    expect(checkSystem(defineSystem(least as unknown as Parameters<typeof defineSystem>[0]))).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterView, SequentialModel, System, Workload } from '../core/index.ts';
 import { defineSystem, type SystemDefinition } from './define-system.ts';
-import { withCheckedAnswers } from './resolve.ts';
+import { Guard, guardFields } from './resolve.ts';
 
 const from = './mine.mjs';
 const least: SystemDefinition = {
@@ -10,7 +10,7 @@ const least: SystemDefinition = {
   client: () => ({ attempt: () => {}, abandon: () => {}, close: () => {} }),
 };
 const view = { nodes: ['n1', 'n2'], observed: new Map() } as unknown as ClusterView;
-const answering = (more: object): System => withCheckedAnswers({ ...defineSystem(least), ...more } as System, from);
+const answering = (more: object): System => guardFields({ ...defineSystem(least), ...more } as System, new Guard(from), false);
 
 describe("the answers of a user's module", () => {
   it.each<[string, object, (system: System) => unknown, string]>([

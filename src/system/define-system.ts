@@ -1,6 +1,5 @@
 import {
   badInput,
-  type Client,
   defined,
   type JsonObject,
   majority,
@@ -13,7 +12,6 @@ import {
   type Variant,
 } from '../core/index.ts';
 import type { ApplicationDefinition, ServiceDefinition } from './application.ts';
-import { type ClientContext, type DeprecatedDefinition, fromLeads, type System as PublicSystem } from './deprecated.ts';
 import { type Field, fields } from './fields.ts';
 import { fromProtocol, type Protocol } from './protocol.ts';
 import * as is from './schemas.ts';
@@ -22,13 +20,9 @@ import { isPlainObject, shown } from './values.ts';
 
 type Required = 'name' | 'client';
 
-/** Not exported, so that the declarations of a user's project spell it out: they could not import it from this file. */
-type DefinedSystem = PublicSystem & { leads: NonNullable<PublicSystem['leads']> };
-
 /** A `System` in which only the fields without a default are required: its name, how a node is launched, and how a client talks to it. */
 export interface SystemDefinition
-  extends Pick<System, 'name'>,
-    DeprecatedDefinition,
+  extends Pick<System, Required>,
     Partial<Omit<System, Required | 'launch' | 'status' | 'ready' | 'variants' | 'faults'>> {
   /** How a node is started. Not needed for a system with a `protocol`, or with `--attach`. */
   readonly launch?: System['launch'];
@@ -54,12 +48,6 @@ export interface SystemDefinition
   readonly variants?: readonly (Pick<Variant, 'name'> & Partial<Variant>)[];
 }
 
-/** The description of a system, for `defineSystem`. Users import it as `SystemDefinition`. */
-export interface PublicDefinition extends SystemDefinition {
-  client(context: ClientContext): Client;
-  readonly launch?: DefinedSystem['launch'];
-}
-
 type ComposeDefinition = Omit<ApplicationDefinition, 'services'> &
   Partial<Pick<ApplicationDefinition, 'services'>> & { readonly compose: NonNullable<ApplicationDefinition['compose']> };
 
@@ -80,12 +68,12 @@ type TypedDefinition<Config> = Omit<SystemDefinition, 'config' | keyof ReadsSett
  * Describes your own system, for `export default`. Throws `FaultlineError` if the description cannot be used. `module`: the URL of the file
  * with the description. A built-in system with a `protocol` passes `import.meta.url`; for a user's module the URL is known.
  */
-export function defineSystem<Config extends object = JsonObject>(definition: TypedDefinition<Config>, module?: string): DefinedSystem;
+export function defineSystem<Config extends object = JsonObject>(definition: TypedDefinition<Config>, module?: string): System;
 /** A system with services is checked when it is loaded, because it may `use` the systems that Faultline ships. */
 export function defineSystem(definition: WithShortCommands<ApplicationDefinition>): ApplicationDefinition;
 export function defineSystem(definition: WithShortCommands<ComposeDefinition>): ComposeDefinition;
-export function defineSystem(definition: SystemDefinition, module?: string): DefinedSystem;
-export function defineSystem(given: object, module?: string): DefinedSystem | WithServices {
+export function defineSystem(definition: SystemDefinition, module?: string): System;
+export function defineSystem(given: object, module?: string): System | WithServices {
   const definition = given as SystemDefinition | WithServices;
   if (hasServices(definition)) return definition;
   const problems = checkSystem(definition);
@@ -100,7 +88,7 @@ function hasServices(definition: unknown): definition is WithServices {
 /** A system in which these fields are required. */
 function schemaWith(required: Readonly<Record<string, is.Schema>>): is.Schema {
   const optional = [...fields].flatMap(([name, { schema }]) => (Object.hasOwn(required, name) ? [] : [[name, schema]]));
-  const shape = is.shape('a system', required, { ...Object.fromEntries(optional), protocol: is.protocol, leads: is.aFunction });
+  const shape = is.shape('a system', required, { ...Object.fromEntries(optional), protocol: is.protocol });
   return is.checked<SystemDefinition>(shape, ({ name, sidecars, test, commands, checkers = [], workloads = [] }) => {
     // A run stores the results of checkers by name, so two checkers with one name would overwrite each other.
     const defined = new Set([...checkers, ...workloads.flatMap((workload) => workload.checkers)]);
@@ -116,7 +104,7 @@ function schemaWith(required: Readonly<Record<string, is.Schema>>): is.Schema {
 
 const definitionSchema = schemaWith({ name: is.aName, client: is.aFunction });
 
-/** Like `checkDefinition`, for the fields of one service of an application or for those of its run. */
+/** Like `checkSystem`, for the fields of one service of an application or for those of its run. */
 export function checkFields(value: object): string[] {
   return is.problemsIn(schemaWith({ name: is.aName }), value);
 }
@@ -126,27 +114,23 @@ export function completeFields(value: object): System {
   return completeSystem(value as SystemDefinition);
 }
 
-/** Returns the mistakes in a description, each with the field, the expected value and the actual one. Without any, it can become a `System`. */
-export function checkDefinition(value: unknown): string[] {
-  const lacksLaunch = isPlainObject(value) && value['launch'] === undefined && value['protocol'] === undefined;
-  return [...(lacksLaunch ? ['launch: expected a function, got nothing'] : []), ...checkSystem(value)];
-}
-
-/** The same for a system that may be tested only with `--attach`, and then needs no `launch`. */
+/**
+ * Returns the mistakes in a description, each with the field, the expected value and the actual one. Without any, it can become a `System`.
+ * `launch` is optional, because a system may be tested only with `--attach`.
+ */
 export function checkSystem(value: unknown): string[] {
   if (!isPlainObject(value)) return [`expected an object that describes a system (name, launch, client, ...), got ${shown(value)}`];
   return is.problemsIn(definitionSchema, value);
 }
 
-/** Adds the defaults to a description that `checkDefinition` accepts. `module`: the URL that it was loaded from. */
-export function completeSystem(definition: SystemDefinition, module?: string): DefinedSystem {
+/** Adds the defaults to a description that `checkSystem` accepts. `module`: the URL that it was loaded from. */
+export function completeSystem(definition: SystemDefinition, module?: string): System {
   const { name, protocol, converged, client, faults, sidecars, config = {} } = definition;
   // A field with the value undefined counts as absent, because JavaScript code may set one.
   const given = defined({ ...definition });
   const system: Record<string, unknown> = {
     description: `${name}, a system of your own.`,
     ...(converged === undefined && { comparesAll: true }),
-    ...fromLeads(given),
     ...given,
     ...defined({ transport: Object(client).transport }),
     ...(protocol && fromProtocol(protocol, module)),
@@ -156,9 +140,7 @@ export function completeSystem(definition: SystemDefinition, module?: string): D
     const value = system[name] ?? field.default;
     if (value !== undefined) system[name] = withSettings(field.complete?.(value as never) ?? value, field, config);
   }
-  // The default is not enumerable: a copy of this system must not look as if it could name its leader.
-  if (given.leads === undefined) Object.defineProperty(system, 'leads', { value: () => undefined });
-  return system as unknown as DefinedSystem;
+  return system as unknown as System;
 }
 
 /** The same function, but settings that its caller leaves out get their defaults. */
@@ -167,7 +149,7 @@ function withSettings(act: unknown, { settings }: Field, defaults: JsonObject): 
   return function (this: unknown, ...args: (object | undefined)[]): unknown {
     if (typeof settings === 'number') args[settings] = { ...defaults, ...args[settings] };
     else {
-      const first = settings(args[0] as never);
+      const first = args[0] as { readonly config: JsonObject };
       args[0] = { ...first, config: { ...defaults, ...first.config } };
     }
     return act.apply(this, args);

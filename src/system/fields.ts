@@ -10,17 +10,14 @@ import {
   defaultTiming,
   type FieldGroups,
   isAssertionName,
-  type JsonObject,
   keyLevels,
   mapValues,
   type Request,
   type ServiceFault,
-  type SimulatedLaunch,
   type System,
   stopSignals,
 } from '../core/index.ts';
 import * as answers from './answers.ts';
-import { completeContext, completeLaunch } from './deprecated.ts';
 import { guardClients } from './guard-client.ts';
 import { withCheckedModel } from './guard-workload.ts';
 import type { Guard } from './module-failure.ts';
@@ -46,8 +43,8 @@ export interface Field<Value = unknown> {
   readonly default?: Value;
   /** Turns the short forms that a description may use into the full one. */
   complete?(given: never): Value;
-  /** The position of the argument that holds the settings, or a function that completes a first argument which has them as `config`. */
-  readonly settings?: number | ((given: never) => { readonly config: JsonObject });
+  /** The position of the argument that holds the settings, or `config` if the first argument has them in that field. */
+  readonly settings?: number | 'config';
   /** The same value, but a mistake of the module is reported, or thrown if nothing can replace the answer. `system`: the other fields. */
   guard?(value: Value, guard: Guard, name: string, system: Partial<System>): Value;
   /** Whether the field is also used outside a run. Its mistakes are thrown there. */
@@ -120,7 +117,7 @@ export const fieldGroups: Table = {
   nodes: {
     launch: {
       schema: aFunction,
-      settings: completeLaunch,
+      settings: 'config',
       complete: answers.withCompleteCommand,
       guard(launch, guard, name, system) {
         const commandOf = answers.nodeCommand(system);
@@ -131,7 +128,7 @@ export const fieldGroups: Table = {
           });
       },
     },
-    setUp: { ...hook(), settings: completeLaunch, ...yaml('command', 'A command that each node runs before its first start.') },
+    setUp: { ...hook(), settings: 'config', ...yaml('command', 'A command that each node runs before its first start.') },
     bootstrap: hook(),
     prepare: hook(),
     cleanUp: hook(),
@@ -185,10 +182,10 @@ export const fieldGroups: Table = {
       schema: aFunction,
       guard: (open, guard, name) => (network) => guard.callOrThrow(name, () => answers.guardStdio(open(network), guard)),
     },
-    simulate: { ...returning(z.unknown()), settings: (launch: SimulatedLaunch) => launch },
+    simulate: { ...returning(z.unknown()), settings: 'config' },
   },
   clients: {
-    client: { schema: aFunction, settings: completeContext, guard: (open, guard, _name, { errors }) => guardClients(open, guard, errors) },
+    client: { schema: aFunction, settings: 'config', guard: (open, guard, _name, { errors }) => guardClients(open, guard, errors) },
     transport: { schema: is.oneOf(['http', 'stream']) },
     url: {
       schema: aString,

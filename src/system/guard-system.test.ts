@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { AttemptResult, Client, ClientContext, FaultlineError, NodeLaunch, Operation, Reply, System } from '../core/index.ts';
 import { defineSystem, type SystemDefinition } from './define-system.ts';
 import { httpClient } from './http-client.ts';
-import { guardSystem } from './resolve.ts';
+import { Guard, guardFields } from './resolve.ts';
 import { error, ok } from './results.ts';
 
 const from = './faultline/mine.mjs';
@@ -156,7 +156,7 @@ describe('a guarded system', () => {
 function guarded(changes: Partial<SystemDefinition>): { system: System; errors: FaultlineError[] } {
   const errors: FaultlineError[] = [];
   const system = defineSystem({ name: 'mine', launch: () => ({ file: '/bin/x', args: [] }), client: () => ({}) as Client, ...changes });
-  return { system: guardSystem(system, from, (failure) => errors.push(failure)), errors };
+  return { system: guardFields(system, new Guard(from, (failure) => errors.push(failure)), true), errors };
 }
 
 function attempt(

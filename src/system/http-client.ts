@@ -4,7 +4,7 @@ import {
   type AttemptResult,
   badInput,
   type Client,
-  type ClientContext as CompleteContext,
+  type ClientContext,
   type Connection,
   getOrInsert,
   type Identity,
@@ -18,7 +18,6 @@ import {
   type Response,
   type Timer,
 } from '../core/index.ts';
-import { type ClientContext, completeContext } from './deprecated.ts';
 import { classOfMistake, named, Unexpected, withThrown } from './module-failure.ts';
 import { Opening, slowOpenWarning } from './opening.ts';
 import { aFunction, problemsIn, type Schema } from './schemas.ts';
@@ -29,10 +28,10 @@ import { shown } from './values.ts';
 export type HttpRequest = Omit<Request, 'body'> & { readonly body?: unknown };
 
 /** The `client` of a system. `defineSystem` infers `Config`. Not exported, so that the declarations of a user's project spell it out. */
-type ClientFactory<Config> = (context: ClientContext<Config | object>) => Client;
+type ClientFactory<Config> = (context: CallContext<Config | object>) => Client;
 
 /** The last argument of a client's callbacks. `config` holds the settings of the run. */
-export type CallContext<Config> = Omit<CompleteContext, 'config'> & { readonly config: Config };
+export type CallContext<Config> = Omit<ClientContext, 'config'> & { readonly config: Config };
 
 /** Options, or a function that makes them once for each client thread: to check settings, or to keep state. */
 export type PerClient<Options, Config> = Options | ((context: CallContext<Config>) => Options);
@@ -66,7 +65,7 @@ export function httpClient<Config = JsonObject>(
   options: PerClient<HttpClientOptions<[context: CallContext<Config>]>, Config>,
 ): ClientFactory<Config> {
   const optionsOf = checkedOptions('httpClient', options, needing('request', 'result'));
-  return Object.assign((context: ClientContext) => new HttpClient(...forClient(optionsOf, context)), { transport: 'http' });
+  return Object.assign((context: CallContext<unknown>) => new HttpClient(...forClient(optionsOf, context)), { transport: 'http' });
 }
 
 /**
@@ -88,16 +87,16 @@ export function checkedOptions<Options extends object, Config>(
   return () => options;
 }
 
-/** Only the functions without which no attempt can work. Released modules may have further fields, or no `close`. */
+/** Only the functions without which no attempt can work. The options may have further fields. */
 function needing(...names: readonly string[]): Schema {
   return z.object(Object.fromEntries(names.map((name) => [name, aFunction])), `an object with ${names.join(', ')}`);
 }
 
 function forClient<Options, Config>(
   optionsOf: (context: CallContext<Config>) => Options,
-  given: ClientContext,
+  given: CallContext<unknown>,
 ): [Options, CallContext<Config>] {
-  const context = completeContext(given) as CallContext<Config>;
+  const context = given as CallContext<Config>;
   return [optionsOf(context), context];
 }
 
@@ -212,7 +211,7 @@ export function asyncClient<Connection, Config = JsonObject>(
   options: PerClient<AsyncClientOptions<Connection, [context: CallContext<Config>]>, Config>,
 ): ClientFactory<Config> {
   const optionsOf = checkedOptions('asyncClient', options, needing('open', 'attempt'));
-  const create = (context: ClientContext): Client => {
+  const create = (context: CallContext<unknown>): Client => {
     if (context.address === undefined)
       throw new Error(
         'expected a run on real processes: asyncClient dials nodes, and simulated nodes over Env have no sockets (httpClient works in both)',

@@ -1,6 +1,6 @@
 /**
  * What a user's module imports to describe a system: `import { defineSystem, httpClient } from 'faultline/system'`. Contains the types and
- * the few functions that keep an adapter short. For `run` it also turns the export of a module into a checked `System`.
+ * the few functions that keep an adapter short.
  */
 
 export type {
@@ -15,6 +15,7 @@ export type {
   CheckerSession,
   ChosenFault,
   Client,
+  ClientContext,
   ClusterControl,
   ClusterView,
   CommandContext,
@@ -47,6 +48,7 @@ export type {
   LinkView,
   Listening,
   NodeId,
+  NodeLaunch,
   NodeLog,
   Observation,
   Operation,
@@ -84,6 +86,7 @@ export type {
   StdioMistake,
   StdioNetwork,
   StdioProtocol,
+  System,
   SystemCommand,
   SystemFaultView,
   TestCommand,
@@ -129,43 +132,15 @@ export {
 } from '../state-machine/index.ts';
 export type * from './application.ts';
 export { defineScenario } from './define-scenario.ts';
-export {
-  /** @deprecated Internal to Faultline. Use `defineSystem`. */
-  checkDefinition,
-  /** @deprecated Internal to Faultline. Use `defineSystem`. */
-  completeSystem,
-  defineSystem,
-  type PublicDefinition as SystemDefinition,
-} from './define-system.ts';
-export type { ClientContext, NodeLaunch, System } from './deprecated.ts';
-export {
-  /** @deprecated Internal to Faultline, which checks what a module returns itself. */
-  guardWorkload,
-} from './guard-workload.ts';
+export { defineSystem, type SystemDefinition } from './define-system.ts';
 export { type AsyncClientOptions, asyncClient, type HttpClientOptions, type HttpRequest, httpClient } from './http-client.ts';
 export { attemptOnKey, type KeyValueClientOptions, keyValueClient } from './key-value-client.ts';
 export { type ProgramClientOptions, programClient } from './program-client.ts';
 export type { Protocol, ProtocolLaunch, ProtocolMessage } from './protocol.ts';
-export {
-  /** @deprecated Internal to Faultline, which checks what a module returns itself. */
-  guardSystem,
-  /** @deprecated Internal to Faultline, which checks what a module returns itself. */
-  withCheckedAnswers,
-} from './resolve.ts';
 export { error, ok } from './results.ts';
 export { sameStatus } from './same-status.ts';
 export type { Configured, Settings } from './settings.ts';
 export { type SqlDatabase, type SqlDatabaseOptions, sqlDatabase } from './sql-database.ts';
 export { type SqlDialect, sqlDialects } from './sql-dialects.ts';
 export { valueAfter } from './value-after.ts';
-export {
-  /** @deprecated Internal to Faultline, which freezes the states of a model and the events of a run itself. */
-  frozen,
-  /** @deprecated Internal to Faultline, which checks what a module returns itself. */
-  isJson,
-  /** @deprecated Internal to Faultline. Test `typeof value?.then === 'function'`. */
-  isThenable,
-  /** @deprecated Internal to Faultline. Use `inspect` of `node:util`. */
-  shown,
-} from './values.ts';
 export { type OpenStream, Watcher, type WatchItem } from './watcher.ts';

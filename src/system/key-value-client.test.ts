@@ -125,7 +125,7 @@ describe('the options of a client', () => {
     expect(() => create({ address: act } as never)).toThrow('did you mean "writeIf"?');
   });
 
-  it('may be inherited, have further fields, and lack `close` where an earlier release allowed that', () => {
+  it('may be inherited, have further fields, and lack `close`', () => {
     expect(() => asyncClient(Object.create({ open: act, attempt: act }))).not.toThrow();
     expect(() => httpClient({ request: act, result: act, count: 0 } as never)).not.toThrow();
   });

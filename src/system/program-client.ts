@@ -1,6 +1,7 @@
 /** A client that is a program in any language. The harness starts it and talks to it: see `src/run/client-program`. */
+
+import type { ClientContext } from '../core/index.ts';
 import { badInput, type Client, FaultlineError } from '../core/index.ts';
-import { type ClientContext, completeContext } from './deprecated.ts';
 import { problemsIn, shape, that } from './schemas.ts';
 import { isPlainObject, isText } from './values.ts';
 
@@ -29,8 +30,7 @@ export function programClient(options: ProgramClientOptions): (context: ClientCo
   if (problems.length > 0) throw badInput('bad-system', problems.map((problem) => `programClient: ${problem}`).join('\n  '));
   const [file = '', ...args] = splitClientCommand(options.command);
   const command = { file, args, env: options.env ?? {} };
-  const create = (given: ClientContext): Client => {
-    const context = completeContext(given);
+  const create = (context: ClientContext): Client => {
     if (context.openProgram === undefined) throw notSimulated(file);
     return context.openProgram(command, context);
   };

@@ -8,17 +8,18 @@ import {
   type ServiceLayout,
   type System,
 } from '../core/index.ts';
-import type { System as PublicSystem } from './deprecated.ts';
 import { fieldGroups, fields } from './fields.ts';
 import { Guard } from './module-failure.ts';
 import type { TypeErrors } from './type-errors.ts';
 
-export { checkFields, checkSystem, completeFields } from './define-system.ts';
+export { checkFields, checkSystem, completeFields, completeSystem } from './define-system.ts';
 /** @internal Left out of the declarations, because its type needs Zod, which users do not install. */
 export { fields, type YamlForm } from './fields.ts';
+export { guardWorkload } from './guard-workload.ts';
 export { FunctionFailure, Guard, mistakeIn, whereOf, withThrown } from './module-failure.ts';
 export { slowOpenWarning } from './opening.ts';
 export { type Reading, type RunMoment, TypeErrors } from './type-errors.ts';
+export { frozen, isJson, isThenable, shown } from './values.ts';
 
 type Failed = (error: FaultlineError) => void;
 
@@ -43,7 +44,11 @@ export function resolveService(fields: Partial<System>, layout: ServiceLayout, f
   return { ...groupSystemFields(from === undefined ? fields : guardFields(fields, new Guard(from), false)), layout };
 }
 
-/** `guardSystem` for a resolved system. */
+/**
+ * Guards a user's system during one run. If a function of it throws or returns an invalid value, the error is reported to `failed` with the
+ * names of the module and the function, and has no other effect: a mistake in the description is never a violation of the system. `launch`
+ * and `simulate` throw the error instead, because a node cannot start without them.
+ */
 export function guardResolved(system: ResolvedSystem, from: string, failed: Failed, typeErrors: TypeErrors): ResolvedSystem {
   const guarded = <Fields extends Partial<System>>(flat: Fields): Fields => guardFields(flat, new Guard(from, failed, typeErrors), true);
   return {
@@ -61,25 +66,8 @@ export function mapServices(system: ResolvedSystem, change: (service: ResolvedSe
   return { ...system, services: [changed(first), ...others.map(changed)] };
 }
 
-/**
- * Guards a user's system during one run. If a function of it throws or returns an invalid value, the error is reported to `failed` with the
- * names of the module and the function, and has no other effect: a mistake in the description is never a violation of the system. `launch`
- * and `simulate` throw the error instead, because a node cannot start without them.
- */
-export function guardSystem(system: System, from: string, failed: Failed): PublicSystem;
-export function guardSystem(system: System, from: string, failed: Failed): System {
-  return guardFields(system, new Guard(from, failed), true);
-}
-
-/**
- * A user's system whose functions either return a valid answer or throw an error that names the module and the function. This covers the
- * functions that are called before a run and by checkers; `guardSystem` covers those that are called during a run.
- */
-export function withCheckedAnswers(system: System, from: string): System {
-  return guardFields(system, new Guard(from), false);
-}
-
-function guardFields<Fields extends Partial<System>>(system: Fields, guard: Guard, isRun: boolean): Fields {
+/** Guards the functions that are used for plans and by checkers, and with `isRun` also those that only a run calls. */
+export function guardFields<Fields extends Partial<System>>(system: Fields, guard: Guard, isRun: boolean): Fields {
   const guarded = [...fields].flatMap(([name, field]) => {
     const value = boundField(system, name);
     const isGuarded = value !== undefined && value !== majority && (isRun || field.isUsedForPlans === true);

@@ -161,7 +161,7 @@ const model = shape(
   { name: aString, init: that('the first state itself', (value) => value !== undefined && typeof value !== 'function'), step: aFunction },
   {
     ...each(aFunction, 'initFrom', 'partition', 'interpret', 'observes', 'classes', 'replaces', 'always', 'effect', 'describe'),
-    ...each(z.unknown(), 'plain', 'collection', 'reduction', 'forgetting'),
+    ...each(z.unknown(), 'plain', 'collection', 'reduction'),
     unknownSaysLess: onlyTrue,
   },
 );

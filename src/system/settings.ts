@@ -25,7 +25,7 @@ export type ShortCommand = Partial<Core.LaunchCommand> & ({ readonly file: strin
 
 /** The functions of a system that get its settings. */
 export interface ReadsSettings<Config> {
-  client(context: Configured<Core.ClientContext, Config> & { /** @deprecated Use `warn`. */ tell?(message: string): void }): Core.Client;
+  client(context: Configured<Core.ClientContext, Config>): Core.Client;
   launch?(launch: Configured<Core.NodeLaunch, Config>): ShortCommand;
   setUp?(launch: Configured<Core.NodeLaunch, Config>, cluster: Configured<Core.RunningCluster, Config>): unknown;
   bootstrap?(cluster: Configured<Core.RunningCluster, Config>): unknown;
@@ -40,6 +40,5 @@ export interface ReadsSettings<Config> {
   timing?(settings: Settings<Config>): Core.Timing;
   tolerates?(kind: string, settings: Settings<Config>): boolean;
   durableIf?(settings: Settings<Config>, nodeCount: number, args: readonly string[]): boolean;
-  /** A run passes every setting. The type is partial so that `(view, settings = {})` of earlier releases compiles. */
-  whoServes?(view: Core.ClusterView, settings: Core.JsonObject & Partial<Known<Config>>): ReturnType<Core.WhoServes>;
+  whoServes?(view: Core.ClusterView, settings: Settings<Config>): ReturnType<Core.WhoServes>;
 }

@@ -121,7 +121,13 @@ async function attempts(
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
   const open = httpClient({ request: () => ({ method: 'POST', path: '/', ...more }), result: (_, response) => result(response) });
   const clock = { timer: (ms: number, fire: () => void) => setTimeout(fire, ms) } as never;
-  const client = open({ clock, nodes: ['n1'], connect: () => createClientConnection({ address, refused: () => false }), ...context });
+  const client = open({
+    clock,
+    nodes: ['n1'],
+    config: {},
+    connect: () => createClientConnection({ address, refused: () => false }),
+    ...context,
+  });
   onTestFinished(() => {
     client.close();
     server.close();

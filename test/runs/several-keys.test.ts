@@ -13,8 +13,7 @@ import {
 import { LoadCounter } from '../../src/run/goals/load-counts.ts';
 import type { SimulatedRun } from '../../src/run/simulated-run.ts';
 import { clientEventsIn, runPlan, simulatedPlan } from '../../src/run/test-support/simulated.ts';
-import { checkDefinition } from '../../src/system/index.ts';
-import { resolveSystem } from '../../src/system/resolve.ts';
+import { checkSystem, resolveSystem } from '../../src/system/resolve.ts';
 import { flat } from '../../src/system/test-support/resolve.ts';
 import { txn } from '../../workloads/txn.ts';
 
@@ -156,6 +155,6 @@ describe("the hooks of a user's workload", () => {
     [listAppend({}, { final: ['txn'], finalReads: () => [] }), /expected either final or finalReads/],
     [listAppend({}, { operations: { txn: { weight: 1, readOnly: true, ...hooks } } }), /txn: expected answers: true/],
   ])('are checked when the module is loaded: %#', (workload, message) => {
-    expect(String(checkDefinition({ workloads: [workload] }))).toMatch(message);
+    expect(String(checkSystem({ workloads: [workload] }))).toMatch(message);
   });
 });

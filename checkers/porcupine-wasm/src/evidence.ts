@@ -28,8 +28,8 @@ export interface Evidence {
   readonly contradiction?: Contradiction;
 }
 
-export const orderLimit = 200;
-export const openLimit = 200;
+const orderLimit = 200;
+const openLimit = 200;
 
 /** Budgets of one check, for all partitions together. If a budget is spent, the verdict is `unknown`, never a wrong one. */
 export interface CheckOptions {

@@ -52,11 +52,6 @@ export interface Explanation {
   readonly partitions: readonly ExplainedPartition[];
 }
 
-/** @deprecated An explanation of the first release, which has no `failedCas`. `describe` still accepts it. */
-export interface DeprecatedExplanation {
-  readonly partitions: readonly Omit<ExplainedPartition, 'failedCas'>[];
-}
-
 /** The result is a copy or comes from another process, so the caller must pass the model and the history. */
 export class NoContextError extends Error {
   override readonly name: string = 'NoContextError';
@@ -139,15 +134,13 @@ const candidatesShownLimit = 8;
 const failedCasShownLimit = 4;
 
 /** The explanation as lines of text, one list for each partition; indented lines are items of the line before them. */
-export function describe(explanation: Explanation | DeprecatedExplanation, name: NameEvent = (event) => `event ${event}`): string[][] {
-  return explanation.partitions
-    .map((part): ExplainedPartition => ({ failedCas: [], ...part }))
-    .map((part) => [
-      headline(part, name),
-      ...(part.isFirst ? [...orderLines(part, name), ...stateLines(part, name), ...candidateLines(part, name)] : [firstUnknown]),
-      ...contradictionLines(part, name),
-      ...failedCasLines(part, name),
-    ]);
+export function describe(explanation: Explanation, name: NameEvent = (event) => `event ${event}`): string[][] {
+  return explanation.partitions.map((part) => [
+    headline(part, name),
+    ...(part.isFirst ? [...orderLines(part, name), ...stateLines(part, name), ...candidateLines(part, name)] : [firstUnknown]),
+    ...contradictionLines(part, name),
+    ...failedCasLines(part, name),
+  ]);
 }
 
 const firstUnknown = 'An earlier event may be the first that no order explains: the budget was too small to find out.';

@@ -18,7 +18,7 @@ export interface Operation {
  * The sequential specification: what one client alone would see. States are plain data (or primitives) and are never changed in
  * place; two states that are equal as JSON are the same state. No state may be `undefined`.
  */
-export interface Model<State = unknown> extends DeprecatedModelFields {
+export interface Model<State = unknown> {
   readonly name: string;
   readonly init: State;
   /** An initial state from the JSON value that stands for it (`withInit`). Without it the value is the state. Throws TypeError. */
@@ -116,11 +116,6 @@ export interface Reduction {
   forget(calls: readonly RecordedCall[], id: unknown, init: unknown): readonly (RecordedCall | undefined)[] | undefined;
   /** The same for several subjects at once, if that is faster than one after the other. */
   forgetAll?(calls: readonly RecordedCall[], ids: readonly unknown[], init: unknown): readonly (RecordedCall | undefined)[] | undefined;
-}
-
-interface DeprecatedModelFields {
-  /** @deprecated Use `reduction`. */
-  readonly forgetting?: Reduction;
 }
 
 /** The call with another argument or answer. */

@@ -16,7 +16,7 @@ export interface Reached {
 export const nothingReached: Reached = { longest: [], states: [], stateCount: 0, complete: false };
 
 /** Maximum number of states in the evidence. */
-export const statesLimit = 16;
+const statesLimit = 16;
 /** Maximum number of configurations inspected for the evidence; the first ones have the fewest operations. */
 const inspectedLimit = 1 << 18;
 const headerWords = 4;

@@ -1,6 +1,7 @@
 /** The verdict on a history of keys, with its findings. */
-import { exampleOperationsLimit, type Model, type ParsedEvent } from 'porcupine-wasm';
+import type { Model, ParsedEvent } from 'porcupine-wasm';
 import { mustFitMemory } from 'porcupine-wasm/files';
+import { exampleOperationsLimit } from 'porcupine-wasm/internal/reading';
 import { defined, type Finding, type Verdict } from '../../../src/core/index.ts';
 import type { Limits } from '../budget.ts';
 import { holds } from './conditions.ts';

@@ -1,6 +1,6 @@
 /** The operations of a history of keys, and an index of their writes. */
-import { type Effect, type Model, type ParsedEvent, words } from 'porcupine-wasm';
-import { asCandidate, asOperation, Numbering, pair } from 'porcupine-wasm/internal/reading';
+import type { Effect, Model, ParsedEvent } from 'porcupine-wasm';
+import { asCandidate, asOperation, Numbering, pair, words } from 'porcupine-wasm/internal/reading';
 import { addTo, getOrInsert } from '../../../src/core/index.ts';
 import { type Change, type Condition, holds, isSameCondition, meets } from './conditions.ts';
 import { type Call, finalPhaseOf } from './final-reads.ts';

@@ -1,7 +1,7 @@
 /** Checks a history of keys that was recorded elsewhere. It is read by the rules of the linearizability checker, which `objects` has. */
-import { type CheckResult, hasSeveralLines, type Model, type ParsedEvent } from 'porcupine-wasm';
+import type { CheckResult, Model, ParsedEvent } from 'porcupine-wasm';
 import { freeMemoryBytes } from 'porcupine-wasm/files';
-import { checkObjectEvents } from 'porcupine-wasm/internal/reading';
+import { checkObjectEvents, hasSeveralLines } from 'porcupine-wasm/internal/reading';
 import { defined, type Finding, type JsonObject, roundMs, type Verdict } from '../../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from '../../recorded/index.ts';
 import { checkKeys, type KeyCheck } from './check.ts';

@@ -2,8 +2,9 @@
  * Decides a level for transactions with predicates. A row that is absent may have several versions that explain it, like that before its
  * insert and that after its delete. The search for an order chooses among them by itself. Where that does not decide, each is tried.
  */
-import { exampleOperationsLimit } from 'porcupine-wasm';
+
 import { mustFitMemory } from 'porcupine-wasm/files';
+import { exampleOperationsLimit } from 'porcupine-wasm/internal/reading';
 import { type ConsistencyLevel, consistencyLevels } from '../../../src/core/index.ts';
 import { Budget, type Limits } from '../budget.ts';
 import { conclude, type Inference, type TransactionCheck } from '../check.ts';

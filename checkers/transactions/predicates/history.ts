@@ -2,8 +2,7 @@
  * A history of transactions on rows, in the form of Elle's `closed-predicate`. It has every write to every row, so a row that a predicate
  * read lacks also says something: the read saw a version of it that does not match.
  */
-import { words } from 'porcupine-wasm';
-import { Numbering } from 'porcupine-wasm/internal/reading';
+import { Numbering, words } from 'porcupine-wasm/internal/reading';
 import { addTo, getOrInsert, isJsonObject, type Json } from '../../../src/core/index.ts';
 import { NONE, PairTable } from '../columns.ts';
 import { excerpt, RuleError, type TransactionEvent } from '../history.ts';

@@ -1,11 +1,11 @@
 /** The schedule of `--nemesis`: as in Maelstrom, one fault at a time, and as much time without faults as with them. */
 import {
   badInput,
-  builtInKindOf,
   drawnFaultsMax,
   drawOrder,
   drawUnit,
   type FaultSpec,
+  faultKindOf,
   inject,
   type Ms,
   type NodeId,
@@ -97,7 +97,7 @@ function randomFaultNamed(text: string, { nodes, warn }: NemesisRequest): Random
 }
 
 function ofType(spec: FaultSpec, type: string, text: string): FaultSpec {
-  if (builtInKindOf(spec)?.fields['match'] !== undefined) return { ...spec, match: { type } } as FaultSpec;
+  if (faultKindOf(spec.kind)?.fields['match'] !== undefined) return { ...spec, match: { type } } as FaultSpec;
   throw badInput(
     'unknown-fault',
     `--nemesis: expected a type of messages only after drop, duplicate, reorder, delay or hold; got "${text}"`,

@@ -3,7 +3,6 @@ import { Command } from 'commander';
 import { chooseCampaigns, findCampaigns, keepCampaignPage, mergeCampaigns, toldCampaign } from '../../campaign/index.ts';
 import { badInput } from '../../core/index.ts';
 import type { CampaignDocument } from '../../report/index.ts';
-import { addAlias } from '../options/deprecated.ts';
 import {
   campaignReporters,
   emitCampaign,
@@ -16,7 +15,7 @@ import {
 
 /** `faultline merge`: one verdict over the shards of a campaign, or over several campaigns. */
 export function mergeCommand(): Command {
-  const command = new Command('merge')
+  return new Command('merge')
     .argument('<folder...>', 'results folders, or a folder that contains them')
     .option('--output <folder>', 'write a page with all runs (index.html) to this folder')
     .option('--open', 'open that page in a browser')
@@ -35,7 +34,6 @@ inconclusive (2), and the command that runs what is missing is printed. Shards o
     .action(async (folders: string[], flags: MergeFlags) => {
       process.exitCode = await merge(folders, flags);
     });
-  return addAlias(command, '--out <folder>', '--output');
 }
 
 const OLDER_SHOWN_MAX = 5;

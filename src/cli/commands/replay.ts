@@ -8,7 +8,6 @@ import { buildId, inNewTask, resolvePlan } from '../../run/index.ts';
 import { openRun } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
-import { addAlias } from '../options/deprecated.ts';
 import { findRunFolder, pathInRun } from '../options/latest-run.ts';
 import { environmentOption, resultsOption, wholeNumber, worldOption } from '../options/options.ts';
 import { readEnvironment } from '../options/plan-runs.ts';
@@ -32,7 +31,7 @@ const TIMES_MAX = 10_000;
 
 /** `faultline replay`: repeats the plan of a simulated run and compares event by event, or runs it several times on real processes. */
 export function replayCommand(): Command {
-  const command = new Command('replay')
+  return new Command('replay')
     .argument('<run>', 'run folder, run name (latest) or plan.json')
     .option('--strict', 'refuse a plan that was made by another build')
     .addOption(worldOption('local or namespaces: run the plan on real processes, and count how often it fails'))
@@ -53,7 +52,6 @@ with. With --world local: as for faultline run, the worst of all runs.`,
     .action(async (run: string, flags: ReplayFlags) => {
       process.exitCode = await replay(pathInRun(run), flags);
     });
-  return addAlias(command, '--times <n>', '--repeat');
 }
 
 async function replay(run: string, flags: ReplayFlags): Promise<number> {

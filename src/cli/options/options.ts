@@ -16,7 +16,6 @@ import {
   startedWorldNames,
   type WorldName,
 } from '../../core/index.ts';
-import { addAlias, withDeprecatedValues } from './deprecated.ts';
 import { parseShard } from './shard.ts';
 
 export function resultsOption(): Option {
@@ -96,12 +95,10 @@ export const subjectOptions: readonly Option[] = [
   new Option('--checkers <names>', 'checkers to run instead of those of the suite, separated by commas'),
   knownOption,
   repeatable('--node-arg <arg>', 'extra command-line argument of every node'),
-  withDeprecatedValues(
-    new Option(
-      '--explore <strategy>',
-      'search strategy (faultline sim --help); without it, `run` varies only simulated runs without scenarios',
-    ).choices(strategies),
-  ),
+  new Option(
+    '--explore <strategy>',
+    'search strategy (faultline sim --help); without it, `run` varies only simulated runs without scenarios',
+  ).choices(strategies),
 ];
 
 function parseEdition(text: string): Edition {
@@ -210,7 +207,7 @@ export interface BugSearchFlags extends BugFlags {
   readonly seeds: number;
   readonly budget: string;
   readonly repeat: number;
-  readonly jobs: Jobs;
+  readonly jobs?: Jobs;
   readonly baseline?: string;
   readonly results: string;
 }
@@ -220,12 +217,12 @@ export const DEFAULT_SEEDS = '1..100';
 
 export const JOBS_MAX = 256;
 
-/** `auto`: as many runs as the machine has room for. `max`: one for each core. */
-export type Jobs = number | 'max' | 'auto';
+/** `auto`: as many runs as the machine has room for. */
+export type Jobs = number | 'auto';
 
 export function jobsOption(description: string): Option {
   return new Option('--jobs <n|auto>', `${description}; auto: as many as the machine has room for`).argParser(
-    (text): Jobs => (text === 'auto' || text === 'max' ? text : wholeNumber(1, JOBS_MAX)(text)),
+    (text): Jobs => (text === 'auto' ? text : wholeNumber(1, JOBS_MAX)(text)),
   );
 }
 
@@ -237,7 +234,7 @@ export function budgetOption(): Option {
 /** For a command that only prints. */
 export function addFormatOption(command: Command): Command {
   command.addOption(new Option('--reporter <name>', 'output format').choices(['text', 'json']).default('text'));
-  return addAlias(command, '--json', '--reporter', () => 'json');
+  return command.addOption(new Option('--json', 'the same as --reporter json').implies({ reporter: 'json' }));
 }
 
 /** The headings of the help of `run` and `sim`, in their order. */

@@ -281,13 +281,7 @@ function namedEntries(
   if (directed && bug !== undefined && findSystem(systems, system)?.catalog.plans[bug] !== undefined)
     return { name: `bug-${bug}`, entries: [directedEntry(system, bug, `bug-${bug}`, systems)] };
   const file = suite ?? defaultSuite(system, systems);
-  const {
-    name,
-    entries,
-    plans,
-    warnings = [],
-  } = loadSuite(file, knownNames(opened, [...systemsOfSuite(file), system.from ?? system.name]));
-  for (const warning of warnings) process.stderr.write(`faultline: ${warning}\n`);
+  const { name, entries, plans } = loadSuite(file, knownNames(opened, [...systemsOfSuite(file), system.from ?? system.name]));
   if (bug === undefined) return { name, entries, plans };
   // With several entries, their names stay part of the new names, to identify their results.
   const named = (entry: SuiteEntry): string =>

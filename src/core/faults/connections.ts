@@ -20,7 +20,6 @@ export const fragment: FaultDescription<LinkFault<'fragment'>> = {
   onlyWhere: 'on streams, not between nodes that exchange whole messages',
   goals: [affectsService('split messages', 'has split messages')],
   fields: links,
-  yieldsToSystem: true,
   needsStream: true,
   drawn: {
     fragment: {
@@ -37,7 +36,6 @@ export const blackhole: FaultDescription<LinkFault<'blackhole'>> = {
   onlyWhere: 'in `namespaces`',
   goals: [affectsService('blackholes', 'has silent connections'), { of: 'recovery' }],
   fields: links,
-  yieldsToSystem: true,
   stallsConnections: true,
   silencesConnections: true,
   picksConnections: true,

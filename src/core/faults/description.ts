@@ -93,8 +93,6 @@ export interface FaultDescription<Spec extends { readonly kind: string }> {
   readonly isUnnoticeable?: true;
   /** Its target nodes never restart. */
   readonly isForGood?: true;
-  /** Earlier releases let a system define a fault of this name. Such a fault replaces this kind, and its steps have a `target`. */
-  readonly yieldsToSystem?: true;
   /** The names by which a random schedule selects it, each with a target and strength. */
   readonly drawn: Readonly<Record<string, RandomFaultOf<Spec>>>;
   /** Returns the same fault with another target. Needed if replacing `target`, or one end of its links, is not enough. */

@@ -170,18 +170,8 @@ export function isFaultlinesKind(name: string): name is FaultKind {
 
 /** Finds a kind among Faultline's and those in `faults`. Undefined for a kind of another system, or of another build. */
 export function faultKindOf(name: string, faults: SystemFaults = {}): AnyFault | undefined {
-  if (Object.hasOwn(faults, name) && !isReservedKind(name)) return describedOf(faults).kinds.get(name);
-  return isFaultlinesKind(name) ? faultKinds[name] : undefined;
-}
-
-/** Whether no system may define a fault of this name. */
-export function isReservedKind(name: string): boolean {
-  return isFaultlinesKind(name) && faultKinds[name]?.yieldsToSystem !== true;
-}
-
-/** Faultline's description of a step's kind, for code that lacks the system. Undefined if the step may be a fault of the system. */
-export function builtInKindOf(step: { readonly kind: string }): AnyFault | undefined {
-  return 'target' in step && !isReservedKind(step.kind) ? undefined : faultKindOf(step.kind);
+  if (isFaultlinesKind(name)) return faultKinds[name];
+  return Object.hasOwn(faults, name) ? describedOf(faults).kinds.get(name) : undefined;
 }
 
 /** Whether the nodes of this fault start again, which repairs whatever was stuck in their memory. */

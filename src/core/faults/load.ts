@@ -16,7 +16,6 @@ export const pauseLoad: FaultDescription<NodeFault<'pause-load'>> = {
   goals: [],
   fields: onNodes,
   acts: { on: 'load' },
-  yieldsToSystem: true,
   drawn: {},
   befell: { one: 'got no calls', several: 'got no calls' },
 };

@@ -17,7 +17,7 @@ import {
   type TraceItem,
 } from '../../core/index.ts';
 import { runFiles } from '../../store/index.ts';
-import { shown } from '../../system/index.ts';
+import { shown } from '../../system/resolve.ts';
 
 /** More names than this in one run mean that a name contains a value. */
 const NAMES_MAX = 1000;

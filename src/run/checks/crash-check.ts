@@ -15,8 +15,8 @@ import {
   type History,
   type HistoryEvent,
   isBackgroundLatency,
+  isFaultlinesKind,
   isJsonObject,
-  isReservedKind,
   type Ms,
   momentOfInjection,
   type NodeId,
@@ -114,8 +114,7 @@ function blamed(node: NodeId, faults: readonly FaultReport[], diedAtMs: Ms | und
   const earlierProcessUntilMs = lastStopOf(node, faults, diedAtMs)?.beganAtMs ?? Number.NEGATIVE_INFINITY;
   const hasMet = ({ target, beganAtMs = Number.POSITIVE_INFINITY, endedAtMs = Number.POSITIVE_INFINITY }: FaultReport): boolean =>
     target.includes(node) && beganAtMs <= (diedAtMs ?? Number.MAX_VALUE) && endedAtMs > earlierProcessUntilMs;
-  const isOurs = (kind: string): boolean => isReservedKind(kind) || faultKindOf(kind)?.acts?.on === 'load';
-  const own = new Set(faults.flatMap((fault) => (isOurs(fault.kind) || !hasMet(fault) ? [] : [fault.kind])));
+  const own = new Set(faults.flatMap((fault) => (isFaultlinesKind(fault.kind) || !hasMet(fault) ? [] : [fault.kind])));
   return own.size === 0
     ? 'Nothing in this run'
     : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's module,`;

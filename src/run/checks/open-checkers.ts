@@ -13,7 +13,7 @@ import {
   type Plan,
   type TraceItem,
 } from '../../core/index.ts';
-import { frozen, isJson, isThenable, shown } from '../../system/index.ts';
+import { frozen, isJson, isThenable, shown } from '../../system/resolve.ts';
 import { recordedTraceKinds } from '../plan/systems.ts';
 
 /**

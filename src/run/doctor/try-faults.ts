@@ -10,8 +10,8 @@ import {
   type FaultStep,
   faultKindOf,
   type HistoryEvent,
+  isFaultlinesKind,
   isForScenarios,
-  isReservedKind,
   type JsonObject,
   type Ms,
   messageOf,
@@ -88,7 +88,7 @@ export async function tryFaults(
     const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.catalog.faults) ?? {};
     if (needsSeparateDisk === true && !separateDisks && notesDurable(system)) continue;
     const affected = [trial.serving, ...nodes].find((node) => !needsData(kind) || servicePlanOf(plan.system, node)?.isDiskless !== true);
-    const target = isReservedKind(kind) ? { target: [affected] } : {};
+    const target = isFaultlinesKind(kind) ? { target: [affected] } : {};
     const step = { ...drawn, ...target, id: name, when: { atMs: 0 }, forMs: isInstant === true ? 0 : FAULT_MS } as FaultStep;
     const unmet =
       affected === undefined ? 'No service has a volume. Name the folders with its data in `data`.' : unmetNeed(step, support)?.why;

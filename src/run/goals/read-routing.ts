@@ -5,7 +5,7 @@
  * The first fault may come before each node was asked. So the observation goes on until a node refers
  * a read after that fault, which may mean that roles have changed.
  */
-import { getOrInsert, isReservedKind, type Json, type NodeId } from '../../core/index.ts';
+import { getOrInsert, isFaultlinesKind, type Json, type NodeId } from '../../core/index.ts';
 
 /** A failover explains why the answers to a read change their node once without a referral. */
 const NODE_CHANGES_MIN = 2;
@@ -41,7 +41,7 @@ export class ReadRouting {
   /** A fault that the system defines may move data on purpose. Then only what was seen of each read before it counts. */
   faultBegan(kind: string): void {
     this.#haveFaultsBegun = true;
-    if (isReservedKind(kind)) return;
+    if (isFaultlinesKind(kind)) return;
     this.#isObserving = false;
     this.#served.clear();
   }

@@ -2,8 +2,7 @@
 import { type FaultSpec, messageOf, type Plan, type ResolvedSystem, targetsOf } from '../../core/index.ts';
 import { checkSchedule, type ScenarioChecks } from '../../nemesis/index.ts';
 import { parseFault } from '../../suite/index.ts';
-import { isJson, shown } from '../../system/index.ts';
-import { Guard } from '../../system/resolve.ts';
+import { Guard, isJson, shown } from '../../system/resolve.ts';
 import { faultSupport } from '../plan/expand.ts';
 
 /** A scenario gets this long at each place, or the time limit if that is longer. */

@@ -4,7 +4,6 @@
  */
 import type { NodeDeath } from '../../cluster/index.ts';
 import {
-  builtInKindOf,
   type Clock,
   faultKindOf,
   type HistoryEvent,
@@ -75,7 +74,7 @@ export class Outages {
     const kind = step?.kind ?? String(value['kind']);
     // The restart after a known hang is no step of the plan.
     if (step === undefined && !id.startsWith(HANG_ID_PREFIX)) return;
-    if (step !== undefined && builtInKindOf(step)?.silencesConnections === true) this.#silenceEndMs = atMs + SILENCE_MS;
+    if (step !== undefined && faultKindOf(step.kind)?.silencesConnections === true) this.#silenceEndMs = atMs + SILENCE_MS;
     if (!this.#options.rules.hasDependencies) return;
     const target = [value['target'] ?? []].flat().map(String);
     const nodes = stateUnder(kind) !== undefined || restartsNodes(kind) ? target : [];

@@ -1,7 +1,6 @@
 /** Turns the errors of a user's module into a broken run. */
 import type { CheckerResult, FaultlineError, Finding, Plan, ResolvedSystem, Workload } from '../../core/index.ts';
-import { guardWorkload } from '../../system/index.ts';
-import { guardResolved, type Reading, type RunMoment, TypeErrors } from '../../system/resolve.ts';
+import { guardResolved, guardWorkload, type Reading, type RunMoment, TypeErrors } from '../../system/resolve.ts';
 import { catchingUncaught } from '../uncaught.ts';
 import type { RunPhases } from './drive.ts';
 import { leaveUndecided } from './liveness.ts';

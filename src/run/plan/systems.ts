@@ -13,7 +13,7 @@ import {
   defined,
   FaultlineError,
   formatLocation,
-  isReservedKind,
+  isFaultlinesKind,
   isYamlPath,
   type Json,
   liesIn,
@@ -47,8 +47,8 @@ import {
 } from '../../registry/index.ts';
 import type { RunReader } from '../../store/index.ts';
 import { reservedNames } from '../../suite/index.ts';
-import { completeSystem, type SystemDefinition } from '../../system/index.ts';
-import { checkSystem, resolveSystem, whereOf } from '../../system/resolve.ts';
+import type { SystemDefinition } from '../../system/index.ts';
+import { checkSystem, completeSystem, resolveSystem, whereOf } from '../../system/resolve.ts';
 import { packedFile } from '../build-id.ts';
 import { builtInChecks } from '../checks/built-in-checks.ts';
 import { noteOpenedModule } from '../uncaught.ts';
@@ -242,9 +242,6 @@ export const transactionNames: readonly string[] = ['list-append', 'rw-register'
 const replaceableWorkloads: readonly string[] = [...transactionNames, 'watch'];
 const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants', 'sequential-consistency', 'causal-consistency'];
 
-/** Random faults whose names a module of an earlier release may have taken. The module's own fault then wins. */
-const replaceableFaults: readonly string[] = ['packet-loss', 'short-pauses', 'resets', 'kill-all', 'fragment', 'blackhole'];
-
 /** Whether the name stands for one of Faultline's checkers that hold transactions to a consistency level. */
 export function checksTransactions(checker: string, system: SystemPlugins): boolean {
   return transactionNames.includes(checker) && checkersFor(system).get(checker) === builtInCheckers.get(checker);
@@ -260,7 +257,7 @@ function takenNames(system: ResolvedSystem): string[] {
       builtInWorkloads.has(name) && !replaceableWorkloads.includes(name) ? [`workload "${name}"`] : [],
     ),
     ...Object.keys(system.catalog.faults ?? {}).flatMap((name) =>
-      isReservedKind(name) || (randomFaults.has(name) && !replaceableFaults.includes(name)) ? [`fault "${name}"`] : [],
+      isFaultlinesKind(name) || randomFaults.has(name) ? [`fault "${name}"`] : [],
     ),
     ...customCheckers(system).flatMap((checker) => {
       const other = checkersFor().get(checker.name) ?? builtInChecks.find(({ name }) => name === checker.name);

@@ -87,15 +87,11 @@ describe('silent connections', () => {
   });
 });
 
-it.each(['blackhole', 'fragment', 'pause-load'])('leaves the name %s to a module that has such a fault of its own', async (kind) => {
+it.each(['blackhole', 'fragment', 'pause-load'])('refuses a module that has a fault named %s', async (kind) => {
   const faults = { [kind]: { description: 'lists the ids', begin: { method: 'GET', path: '/ids' } } };
   const described = { ...JSON.parse(readFileSync(join(path, system({})), 'utf8')), faults };
   const module = `import { defineSystem } from 'faultline/system';\nexport default defineSystem(${JSON.stringify(described)});`;
   writeFileSync(join(path, `${kind}.mjs`), module);
-  const schedule = [{ kind, target: 'source', at: '100ms', for: '500ms' }];
-  const first = await cli('run', suite(`./${kind}.mjs`, { timeLimit: '1s', nemesis: { schedule } }), '--world', 'simulated');
-  expect(first.code, first.stdout + first.stderr).toBe(0);
-  const again = await cli('run', 'results/latest/plan.json');
-  expect(again.code, again.stderr).toBe(0);
-  expect(JSON.parse(latest('verdict.json')).faults).toMatchObject([{ kind, state: 'in-force', effect: { answers: {} } }]);
+  const { code, stderr } = await cli('run', '--system', `./${kind}.mjs`, '--world', 'simulated');
+  expect([code, stderr]).toEqual([254, expect.stringContaining(`fault "${kind}"`)]);
 });

@@ -70,8 +70,8 @@ describe('the page of several runs', () => {
     expect((await runCli(folder.path, 'report', 'results/several/none.campaign.json')).code).toBe(254);
   });
 
-  it('is also written by `merge --out` and `--reporter html`, with working links', async () => {
-    const merged = await runCli(folder.path, 'merge', 'results', '--out', 'deep/merged', '--reporter', 'text,html=flat.html');
+  it('is also written by `merge --output` and `--reporter html`, with working links', async () => {
+    const merged = await runCli(folder.path, 'merge', 'results', '--output', 'deep/merged', '--reporter', 'text,html=flat.html');
     expect([merged.code, pageNamed(merged.stdout)]).toEqual([1, 'deep/merged/index.html']);
     for (const file of ['deep/merged/index.html', 'flat.html']) {
       expect(linkedRuns(file)).toHaveLength(6);
@@ -118,7 +118,7 @@ describe('missing runs', () => {
     const good = writeSuite(folder.path, 'cut', ['{ name: good, seeds: 1..4 }']);
     const part = await runCli(folder.path, 'run', good, '--world', 'simulated', '--shard', '1/2', '--results', 'part');
     expect(readPage(pageNamed(part.stdout))).toMatchObject({ shard: '1/2', missing: [], runCount: 2 });
-    await runCli(folder.path, 'merge', 'part', '--out', 'merged');
+    await runCli(folder.path, 'merge', 'part', '--output', 'merged');
     expect(readPage('merged/index.html').missing).toEqual([
       'cut: shard 2/2 is missing: its runs are not checked',
       'cut-good: 2 of 4 runs ran',
@@ -169,7 +169,7 @@ describe('the page of `sim`', () => {
       '--results',
       'shard',
     );
-    const { code, stdout } = await runCli(folder.path, 'merge', 'shard', '--out', 'whole');
+    const { code, stdout } = await runCli(folder.path, 'merge', 'shard', '--output', 'whole');
     expect([code, stdout]).toEqual([1, expect.stringContaining('VIOLATION')]);
     expect(readPage('whole/index.html').missing).toEqual([]);
   });

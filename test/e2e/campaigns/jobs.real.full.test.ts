@@ -188,7 +188,7 @@ it('`bugs run` finds a bug on two clusters at one time, and leaves the link to t
   const cwd = project({});
   await start(cwd, '--seed 1').ended;
   const before = readlinkSync(latestRun(cwd));
-  const search = ['bugs', 'run', 'stale-read', '--world', 'local', '--jobs', '2', '--seconds', '240'];
+  const search = ['bugs', 'run', 'stale-read', '--world', 'local', '--jobs', '2', '--budget', '240s'];
   const { code, stdout, stderr } = await startCli(cwd, search).ended;
   expect(code, stdout + stderr).toBe(0);
   expect(stdout).toContain('1 of 1 bug found');

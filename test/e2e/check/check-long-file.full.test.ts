@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { longFileBytes } from 'porcupine-wasm';
+import { longFileBytes } from 'porcupine-wasm/internal/reading';
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeFolder, runBuilt, runCli } from '../support/cli.ts';
 

@@ -21,7 +21,7 @@ it('`bugs` lists bugs by system, and shows the details of those that are named',
 
 describe('`bugs run`', () => {
   it('measures how long each bug takes, and fails if that was much shorter before', async () => {
-    const run = ['bugs', 'run', 'stale-read', 'longer-log-wins', '--seeds', '3', '--jobs', '1'];
+    const run = ['bugs', 'run', 'stale-read', 'longer-log-wins', '--seeds', '1..3', '--jobs', '1'];
     const { code, stdout } = await runCli(folder.path, ...run);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^ {2}stale-read +1 +\S+ s +raft-safety\/read-unconfirmed +yes$/m);
@@ -47,7 +47,7 @@ describe('`bugs run`', () => {
     [['--grep', 'no-such-bug'], 'no-such-bug'],
     [['--explore', 'luck'], 'swarm'],
     [['--seeds', '2..5'], 'a range from 1'],
-    [['--seeds', '0'], 'whole number'],
+    [['--seeds', '1..0'], 'whole number'],
     [['--baseline', 'no-such-file'], 'no-such-file'],
   ])('%j exits 254 with a clear message', async (args, word) => {
     expect(await runCli(folder.path, 'bugs', 'run', ...args)).toMatchObject({ code: 254, stderr: expect.stringContaining(word) });

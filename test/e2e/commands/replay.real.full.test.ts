@@ -16,7 +16,7 @@ it('a simulated violation can be replayed on real processes, with the number of 
   const { dir = '', seed } = (JSON.parse(found.stdout) as CampaignSummary).runs.at(-1) ?? expect.fail(found.stderr);
   const { faults, core } = planOf(dir);
 
-  const { code, stdout } = await runCli(folder.path, 'replay', dir, '--world', 'local', '--times', '1');
+  const { code, stdout } = await runCli(folder.path, 'replay', dir, '--world', 'local', '--repeat', '1');
   // Real processes need not meet the same coincidence.
   expect(stdout).toMatch(/^fails [01] of 1 on real processes/);
   expect(code, stdout).toBe(stdout.startsWith('fails 1') ? 1 : 0);

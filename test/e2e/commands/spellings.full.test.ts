@@ -1,4 +1,4 @@
-/** One idea has one spelling in all commands, and the released spellings still mean the same. */
+/** One idea has one spelling in all commands. */
 import type { Command } from 'commander';
 import { afterAll, expect, it } from 'vitest';
 import { createProgram } from '../../../src/cli/program.ts';
@@ -15,21 +15,34 @@ async function commandNamed(name: string): Promise<Command> {
 }
 
 it.each([
-  ['replay', '--repeat 3', '--times 3', { repeat: 3 }],
-  ['bugs run', '--repeat 3', '--trials 3', { repeat: 3 }],
-  ['bugs run', '--budget 90s', '--seconds 90', { budget: '90s' }],
-  ['bugs run', '--seeds 1..40', '--seeds 40', { seeds: 40 }],
-  ['merge', '--output all', '--out all', { output: 'all' }],
-  ['bugs', '--reporter json', '--json', { reporter: 'json' }],
-  ['list', '--reporter json', '--json', { reporter: 'json' }],
-  ['raft', '--reporter json', '--json', { reporter: 'json' }],
-])('%s takes %s, and the released %s', async (name, current, released, values) => {
-  for (const spelling of [current, released]) {
-    const command = await commandNamed(name);
-    command.parseOptions(spelling.split(' '));
-    expect(command.opts()).toMatchObject(values);
-    expect(command.helpInformation()).not.toMatch(/--(times|trials|seconds|out|json)\b/);
-  }
+  ['replay', '--repeat 3', { repeat: 3 }],
+  ['bugs run', '--repeat 3', { repeat: 3 }],
+  ['bugs run', '--budget 90s', { budget: '90s' }],
+  ['bugs run', '--seeds 1..40', { seeds: 40 }],
+  ['merge', '--output all', { output: 'all' }],
+  ['raft', '--reporter json', { reporter: 'json' }],
+  ['raft', '--json', { json: true }],
+])('%s takes %s', async (name, spelling, values) => {
+  const command = await commandNamed(name);
+  command.parseOptions(spelling.split(' '));
+  expect(command.opts()).toMatchObject(values);
+});
+
+it.each(['bugs', 'list'])('%s takes --json for --reporter json', async (name) => {
+  const { stdout } = await runCli(folder.path, name, '--json');
+  expect(JSON.parse(stdout)).toEqual(JSON.parse((await runCli(folder.path, name, '--reporter', 'json')).stdout));
+});
+
+it.each([
+  ['replay --times 3', "unknown option '--times'"],
+  ['bugs run --trials 3', "unknown option '--trials'"],
+  ['bugs run --seconds 90', "unknown option '--seconds'"],
+  ['bugs run --seeds 40', 'a range from 1'],
+  ['merge results --out all', "unknown option '--out'"],
+  ['sim --jobs max', 'whole number'],
+  ['sim --explore guided', 'random, swarm, pct'],
+])('%s is bad usage', async (command, message) => {
+  expect(await runCli(folder.path, ...command.split(' '))).toMatchObject({ code: 254, stderr: expect.stringContaining(message) });
 });
 
 it.each(['run', 'sim', 'crash', 'shrink', 'bugs run'])('%s takes --jobs auto and --budget', async (name) => {

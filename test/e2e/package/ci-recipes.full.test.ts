@@ -195,11 +195,6 @@ describe('the action', () => {
     expect(readFileSync(join(project, 'sudo.log'), 'utf8')).toMatch(allowsNamespaces);
   });
 
-  it('accepts the deprecated input `version`, and warns if another version runs', async () => {
-    const { status, output } = await act({ suite: 'faultline.yaml', args: '--grep\nseed 2', version: '0.0.1' });
-    expect([status, output]).toEqual([0, expect.stringMatching(/^::warning::Faultline [\d.]+ runs, not /m)]);
-  });
-
   it('fails with the exit code of the run', async () => {
     writeFileSync(join(project, 'faultline.yaml'), suite.replace('minOk: 1 ', 'minOk: 100000 '));
     expect(await act({ suite: 'faultline.yaml', shard: '1/3' })).toMatchObject({

@@ -1,6 +1,6 @@
 /**
- * The values and types that each public entry exports, as its built declarations have them. A
- * released name can never be removed, so add one to the snapshot (`vitest -u`) only if it is for users.
+ * The values and types that each public entry exports, as its built declarations have them. Users rely on a released name,
+ * so add one to the snapshot (`vitest -u`) only if it is for users.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -19,20 +19,15 @@ it.each(modules)('$name exports only the names in the snapshot', async ({ files 
   const declared = exportsOf(join(repository, files.types)).sort();
   expect(declared).toMatchSnapshot();
   const values = Object.keys(await import(pathToFileURL(join(repository, files.default)).href));
-  expect(declared.map((line) => line.split(' ')[0])).toEqual(expect.arrayContaining(values));
+  expect(declared).toEqual(expect.arrayContaining(values));
 });
 
-/** Each item is `name` or `name (deprecated)`. */
 function exportsOf(file: string): string[] {
-  const code = readFileSync(file, 'utf8').replace(/\/\*[\s\S]*?\*\/\s*/g, (comment) => (comment.includes('@deprecated') ? '@' : ''));
+  const code = readFileSync(file, 'utf8').replace(/\/\*[\s\S]*?\*\/\s*/g, '');
   const captures = (pattern: RegExp): string[] => [...code.matchAll(pattern)].map(([, capture = '']) => capture);
   const listed = captures(/export (?:type )?\{([^}]*)\}/g).flatMap((list) => list.split(','));
-  const defined = captures(/^(@?export (?:declare |abstract )*\w+ \w+)/gm);
-  const own = [...listed, ...defined].flatMap((item) => {
-    const name = /\w+$/.exec(item.trim())?.[0];
-    if (name === undefined) return [];
-    return [item.includes('@') ? `${name} (deprecated)` : name];
-  });
+  const defined = captures(/^(export (?:declare |abstract )*\w+ \w+)/gm);
+  const own = [...listed, ...defined].flatMap((item) => /\w+$/.exec(item.trim())?.[0] ?? []);
   const forwarded = captures(/export (?:type )?\* from '(.+)'/g).flatMap((specifier) => exportsOf(declarationsOf(specifier, file)));
   return [...own, ...forwarded];
 }

@@ -10,7 +10,6 @@ import { type ColumnHistory, ColumnReader, readJsonlColumns, scanJsonl } from '.
 export { type ColumnHistory, ColumnReader, readJsonlColumns };
 
 import { Numbering } from '../canonical.ts';
-import type { DeprecatedColumnFields } from '../deprecated.ts';
 import type { CheckOptions, CheckResult } from '../evidence.ts';
 import { type Evidence, evidenceAt, invalidResult, type PartitionResult } from '../evidence.ts';
 import { detect, detectCharacters, type FormatName, ParseError } from '../formats/index.ts';
@@ -328,7 +327,7 @@ export function readLongFile(
   format?: FormatName,
   onField?: RecordOptions['onField'],
   { onIgnored, onLayout }: RecordOptions = {},
-): (ColumnHistory & DeprecatedColumnFields) | undefined {
+): ColumnHistory | undefined {
   if (format !== undefined && format !== 'jsonl') return undefined;
   try {
     const { history, isUnambiguous, furtherFields, fields, isTorn } = scanJsonl(onlyIfJsonl(chunks, format));

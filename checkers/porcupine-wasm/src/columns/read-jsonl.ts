@@ -1,5 +1,4 @@
 import { identity } from '../canonical.ts';
-import type { DeprecatedColumnFields } from '../deprecated.ts';
 import { isRefusable, mayReportFailure, reportsFailure } from '../formats/answers.ts';
 import {
   errorAtField,
@@ -47,12 +46,12 @@ const carriageReturn = 13;
  * read: the standard field names, numbered clients, keys as strings. Throws ParseError for others, and for bytes that are not UTF-8, because
  * replacing them could make two different values equal. `error` is kept for failures only, where it may matter; unknown fields are ignored.
  */
-export function readJsonlColumns(chunks: Iterable<Uint8Array>): ColumnHistory & DeprecatedColumnFields {
+export function readJsonlColumns(chunks: Iterable<Uint8Array>): ColumnHistory {
   return scanJsonl(chunks).history;
 }
 
 interface Scanned {
-  readonly history: ColumnHistory & DeprecatedColumnFields;
+  readonly history: ColumnHistory;
   /** Whether `parseHistory` would find the same events, and nothing to doubt. */
   readonly isUnambiguous: boolean;
   /** The fields of clients' events that have no role. */
@@ -235,7 +234,7 @@ export class ColumnReader {
     const warnings = [...(isTorn ? [tornLine(this.lineNumber)] : []), ...this.times.warnings];
     const history = { ...built, warnings };
     const furtherFields = this.scanner.otherFields.strings.filter((name, i) => this.fieldsOfClients.has(i) && roleOf(name) !== 'final');
-    return { history, isUnambiguous: this.isUnambiguous(history), furtherFields, fields: this.fieldsOf(built.columns), isTorn };
+    return { history, isUnambiguous: this.isUnambiguous(history.columns), furtherFields, fields: this.fieldsOf(built.columns), isTorn };
   }
 
   private fieldsOf({ keys = [], time }: Columns): FieldMap {
@@ -255,14 +254,14 @@ export class ColumnReader {
     this.valueless[f] = (this.valueless[f] as number) | (1 << type);
   }
 
-  private isUnambiguous({ columns, isIndexed }: Scanned['history']): boolean {
+  private isUnambiguous(columns: Columns): boolean {
     const { process, functions, time } = columns;
     const lacksValue = (name: string, f: number): boolean =>
       eventTypes.some((type, bit) => ((this.valueless[f] as number) >> bit) & 1 && needsValue(type, name));
     if (this.hasUnclearResult || functions.some(lacksValue) || (this.scanner.hasNumberKey && this.scanner.hasStringKey)) return false;
     if (
       this.times.decreases &&
-      !((isIndexed || this.isJepsen) && time !== undefined && hasOnlySmallSteps(time, (event) => process[event] as number))
+      !((this.builder.everyIndex || this.isJepsen) && time !== undefined && hasOnlySmallSteps(time, (event) => process[event] as number))
     )
       return false;
     if (this.scanner.otherFields.strings.some(mayBeResult) && readsOnlyNull(columns)) return false;
@@ -345,7 +344,7 @@ const firstCapacity = 1 << 12;
 const none = -1;
 
 /** A history read from a file, as columns, with the lines, nodes and indexes of its events. */
-export interface ColumnHistory extends Partial<DeprecatedColumnFields> {
+export interface ColumnHistory {
   readonly columns: Columns;
   /** The line of each event, from 1. */
   readonly lines: Int32Array;
@@ -379,7 +378,7 @@ class ColumnBuilder {
   /** Created at the first event that has a node, or whose index is not its position. */
   private node: Int32Array | undefined;
   private index: Float64Array | undefined;
-  private everyIndex = true;
+  everyIndex = true;
   private readonly extras = new Map<number, Pick<HistoryEvent, 'error' | 'seen'>>();
   private values: unknown[] | undefined;
   private readonly positions = new Map<unknown, number>();
@@ -455,7 +454,6 @@ class ColumnBuilder {
     };
     return {
       columns,
-      isIndexed: this.everyIndex,
       lines: this.line.subarray(0, length),
       ...(node === undefined ? {} : { nodes: { of: node.subarray(0, length), names: this.nodes.strings } }),
       ...(index === undefined || !this.everyIndex ? {} : { indexes: index.subarray(0, length) }),

@@ -71,11 +71,6 @@ function repeatsFields(argument: unknown, result: unknown): boolean {
   return true;
 }
 
-/** The same for the operations whose result no built-in model reads. */
-export function isUnreadResult(f: unknown, argument: unknown, result: unknown): boolean {
-  return (f === 'add' || f === 'remove' || f === 'broadcast') && saysMoreThanSuccess(f, argument, result);
-}
-
 /**
  * Throws ParseError for a completion that contradicts its call. For built-in models, an `ok` with the result false becomes a `fail`, in
  * place. Returns the warnings.

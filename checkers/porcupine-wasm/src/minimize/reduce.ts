@@ -1,4 +1,3 @@
-import { reductionOf } from '../deprecated.ts';
 import { asCandidate, asOperation, type HistoryEvent } from '../history.ts';
 import type { Model, RecordedCall, Subject } from '../model.ts';
 import { cutOut } from './cut-out.ts';
@@ -216,7 +215,7 @@ function inOrder<T>(items: readonly T[], order: Order): readonly T[] {
 
 /** The things that can be removed from these pieces. */
 export function removableSubjects<State>(model: Model<State>, pieces: readonly Piece[]): readonly Subject[] {
-  return reductionOf(model)?.subjects(pieces.map(recorded), model.init) ?? [];
+  return model.reduction?.subjects(pieces.map(recorded), model.init) ?? [];
 }
 
 /** Removes the subjects from the pieces one after the other. `forgotten` lists only those that were present and could be removed. */
@@ -228,7 +227,7 @@ export function forget<State>(
 ): Less {
   if (subjects.length === 0) return { pieces, forgotten: [] };
   const { init } = model;
-  const reduction = reductionOf(model);
+  const { reduction } = model;
   const forgetAll = reduction?.forgetAll;
   if (forgetAll !== undefined) {
     const ids = subjects.map(({ id }) => id);

@@ -1,6 +1,5 @@
 /** The models of this package, by name. */
 
-import { addDeprecatedFields } from '../deprecated.ts';
 import type { Model } from '../model.ts';
 import { bank } from './bank.ts';
 import { casRegister, register } from './cas-register.ts';
@@ -33,7 +32,7 @@ const shipped = [
   log,
 ] as readonly unknown[] as readonly Model[];
 
-export const models: Readonly<Record<string, Model>> = Object.fromEntries(shipped.map((model) => [model.name, addDeprecatedFields(model)]));
+export const models: Readonly<Record<string, Model>> = Object.fromEntries(shipped.map((model) => [model.name, model]));
 
 /** The models that `--model` accepts: the general ones, and the bank of Faultline's `transfers` workload. */
 export const fileModels: Readonly<Record<string, Model>> = { ...models, bank: bank as Model };

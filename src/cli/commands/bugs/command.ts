@@ -1,6 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ExploreStrategy } from '../../../campaign/index.ts';
-import { addAlias } from '../../options/deprecated.ts';
 import {
   addFormatOption,
   type BugFlags,
@@ -12,7 +11,6 @@ import {
 } from '../../options/options.ts';
 
 const SEEDS_MAX = 10_000;
-const SECONDS_MAX = 86_400;
 const TRIALS_MAX = 100;
 
 /** `faultline bugs`: lists the planted bugs; `faultline bugs run` measures how fast they are found. */
@@ -35,7 +33,7 @@ export function bugsCommand(): Command {
 }
 
 function runCommand(): Command {
-  const command = new Command('run')
+  return new Command('run')
     .description('plant each bug, search for it, and write a table of how long it took')
     .exitOverride()
     .configureHelp({ showGlobalOptions: true })
@@ -54,7 +52,7 @@ function runCommand(): Command {
     .addOption(new Option('--seeds <range>', 'the seeds of the first trial, from 1').argParser(seedCountFrom).default(500, '1..500'))
     .option('--budget <time>', 'give up a trial on real processes after this time', '60s')
     .option('--repeat <n>', 'search for each bug n times, each time with the next seeds', wholeNumber(1, TRIALS_MAX), 1)
-    .addOption(jobsOption('number of runs at one time').default('max', 'one for each core'))
+    .addOption(jobsOption('number of runs at one time, by default one for each core'))
     .option('--baseline <file>', 'fail if a bug is found much later than in this earlier bugs.json, or no longer')
     .addOption(resultsOption())
     .addHelpText(
@@ -71,18 +69,15 @@ folder bugs in the results folder: bugs.html, bugs.md and bugs.json.
 
 Exit codes: 0 done, 1 worse than the baseline, or a violation without a bug; 2 interrupted, 254 bad usage, 255 broken.`,
     )
-    .action(async (names: string[]) => {
+    .action(async (names: string[], _flags: unknown, command: Command) => {
       const { runBugs } = await import('./searches.ts');
       // The options of `faultline bugs` belong to both commands.
       process.exitCode = await runBugs(names, command.optsWithGlobals<BugSearchFlags>());
     });
-  addAlias(command, '--seconds <n>', '--budget', (text) => `${wholeNumber(1, SECONDS_MAX)(text)}s`);
-  return addAlias(command, '--trials <n>', '--repeat');
 }
 
-/** A bare number is the released spelling of the range that ends there. */
 function seedCountFrom(text: string): number {
-  const last = /^(?:1\.\.)?(\d+)$/.exec(text)?.[1];
+  const last = /^1\.\.(\d+)$/.exec(text)?.[1];
   if (last === undefined) throw new InvalidArgumentError(`Expected a range from 1, like 1..500, got "${text}".`);
   return wholeNumber(1, SEEDS_MAX)(last);
 }

@@ -117,7 +117,7 @@ interface MeasuredSearch {
 /** Searches for each bug in one way. Throws if the nodes fail without a bug: what was found may then have nothing to do with the bugs. */
 async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugSearchFlags, progress: Progress): Promise<MeasuredSearch> {
   const { strategy } = kind;
-  const { seeds: seedsMax, repeat: trialCount, jobs, results: root } = flags;
+  const { seeds: seedsMax, repeat: trialCount, jobs = busyJobsOf('auto'), results: root } = flags;
   const secondsMax = parseBudgetSeconds(flags);
   const { keys, ...entries } = await buildSearchedEntries(bugs, kind.world);
   const trials: Trial[] = [];
