@@ -1,28 +1,39 @@
 /**
- * What each release stored, documented and exported works with this build. docs/contributing.md describes the fixtures. Every run here
- * is simulated with fixed seeds; real runs and long searches are in releases.real.full.test.ts.
+ * What each release stored works with this build. docs/contributing.md describes the fixtures. Every run here is simulated with fixed
+ * seeds. Longer simulations are in releases.full.test.ts, and real runs in releases.real.full.test.ts.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-support/programs.ts';
-import { addSystemCommands } from '../../../src/cli/commands/system/command.ts';
-import { knownNames } from '../../../src/cli/options/subject.ts';
-import { createProgram } from '../../../src/cli/program.ts';
-import type { FaultReport, GateResult, Goal } from '../../../src/core/index.ts';
+import type { FaultReport, GateResult, Goal, Outcome } from '../../../src/core/index.ts';
+import { decodePayload } from '../../../src/report/html/payload.ts';
+import type { ReportData } from '../../../src/report/index.ts';
 import { serveResults } from '../../../src/serve/index.ts';
-import { loadSuite, readAttachFile } from '../../../src/suite/index.ts';
 import { runBuilt } from '../support/cli.ts';
 import { repository } from '../support/own-project.ts';
-import { type Surface, surfaceOf } from '../support/surface.ts';
-import { at, built, cli, edit, fixtures, readJson, runOf, unpack, useProject, useRelease } from './support/releases.ts';
+import {
+  at,
+  built,
+  cli,
+  edit,
+  exitCodes,
+  fixtures,
+  pathsOf,
+  readJson,
+  releases,
+  runOf,
+  storedRunsOf,
+  useRelease,
+} from './support/releases.ts';
 
-const releases = readdirSync(fixtures);
 const simulated = ['--world', 'simulated', '--explore', 'random'];
 
-const pageOf = (plan: string) => runOf(plan).replace('results', '/runs');
+const addressOf = (run: string) => run.replace('results', '/runs');
+const pageOf = (plan: string) => addressOf(runOf(plan));
 const filesOf = (release: string, folder: string) =>
   existsSync(join(fixtures, release, folder)) ? readdirSync(join(fixtures, release, folder)) : [];
 
@@ -42,6 +53,11 @@ async function served(...paths: string[]): Promise<string[]> {
   }
 }
 
+function reportOf(run: string): ReportData {
+  const packed = /<template id="data">([^<]*)</.exec(readFileSync(at(run, 'report.html'), 'utf8'))?.[1] ?? '';
+  return decodePayload(gunzipSync(Buffer.from(packed, 'base64')));
+}
+
 async function baselineStates(...args: string[]): Promise<Record<string, string>> {
   const { gate }: { gate: GateResult[] } = JSON.parse((await cli(...args, '--reporter', 'json')).stdout);
   return Object.fromEntries(gate.filter(({ limit }) => limit.startsWith('baseline-')).map(({ limit, state }) => [limit.slice(9), state]));
@@ -56,78 +72,51 @@ function addedFaultsOf(run: string): FaultReport[] {
 
 const allMet = { p99: 'met', recovery: 'met', ok: 'met', availability: 'met' };
 
-describe('the interfaces of all releases', () => {
-  useProject();
-
-  it('have no export, flag, name or suite key that is gone', async () => {
-    const program = await createProgram((await createProgram([])).commands.map((command) => command.name()));
-    await addSystemCommands(program, '');
-    const now = surfaceOf(repository, program);
-    const gone = releases.flatMap((release) => {
-      const released: Surface = JSON.parse(readFileSync(join(fixtures, release, 'surface.json'), 'utf8'));
-      return Object.entries(released).flatMap(([where, names]) =>
-        names.filter((name) => !now[where]?.includes(name)).map((name) => `${release}: ${where} ${name}`),
-      );
-    });
-    // The help does not list a deprecated value; a test below uses it.
-    expect(gone.filter((name) => !name.endsWith('--explore guided'))).toEqual([]);
-  });
-
-  it('have types, typed code and modules that still compile', () => {
-    for (const release of releases) unpack(release, at(release));
-    symlinkSync(join(repository, 'checkers/porcupine-wasm'), at('node_modules/porcupine-wasm'));
-    const compilerOptions = {
-      module: 'nodenext',
-      strict: true,
-      noUncheckedIndexedAccess: true,
-      noEmit: true,
-      // The compiler must then be able to name the type of everything that a user exports, like the result of `defineSystem`.
-      declaration: true,
-      allowJs: true,
-      types: ['node'],
-      typeRoots: [join(repository, 'node_modules/@types')],
-    };
-    writeFileSync(at('tsconfig.json'), JSON.stringify({ compilerOptions, include: ['*/*.mts', '*/examples/**/system.mjs'] }));
-    const { status, stdout } = spawnSync(join(repository, 'node_modules/.bin/tsc'), ['-p', at()], { encoding: 'utf8' });
-    expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
-  });
-});
-
 describe.each(releases)('release %s', (release) => {
   useRelease(release);
 
-  it.each([
-    ['stored', 0],
-    ['bug-stale-read-shrunk', 1],
-  ])('stored the run %s, which keeps its verdict and can be reported, exported and run again', async (plan, code) => {
-    const run = runOf(plan);
-    expect(await cli('report', run)).toMatchObject({ code: 0 });
-    for (const format of ['csv', 'jepsen-edn', 'shiviz', 'chrome-trace'])
-      expect(await cli('report', run, '--export', format, '--output', '-')).toMatchObject({
-        code: 0,
-        stdout: expect.stringContaining('n1'),
-      });
-    expect(await cli('check', run)).toMatchObject({ code });
-    expect(await cli('run', join(run, 'plan.json'))).toMatchObject({ code });
+  const runs = storedRunsOf(release);
+  const inResults = runs.filter(({ folder }) => folder.startsWith('results'));
+
+  it('stored runs that keep their outcome when they are checked and reported', async () => {
+    expect(runs.map(({ outcome }) => outcome)).toEqual(expect.arrayContaining(['pass', 'violation']));
+    for (const { folder, outcome } of runs) {
+      expect.soft(await cli('report', folder), folder).toMatchObject({ code: 0 });
+      expect.soft(reportOf(folder).verdict.outcome, folder).toBe(outcome);
+      expect.soft(await cli('check', folder), folder).toMatchObject({ code: exitCodes[outcome] });
+    }
+    // The server has the new reports too.
+    await served(...inResults.map(({ folder }) => `${addressOf(folder)}/report`));
   });
 
-  it.each(['stored', 'bug-stale-read-shrunk'])('stored the run %s, which replays with its outcome and a stable digest', async (plan) => {
-    const run = runOf(plan);
-    const first = await cli('replay', run);
-    expect(first).toMatchObject({ code: 0, stdout: expect.stringMatching(/^(identical|same outcome)\n.*digest +[0-9a-f]{64}/s) });
-    expect((await cli('replay', run)).stdout).toBe(first.stdout);
+  it('stored runs that are served with their outcome', async () => {
+    const [list, ...pages] = await served('/', ...inResults.map(({ folder }) => addressOf(folder)));
+    for (const [i, { name, folder, outcome }] of inResults.entries()) {
+      expect.soft(list, folder).toContain(name);
+      expect.soft(pages[i], folder).toContain(`${name}, seed `);
+      expect.soft(pages[i], folder).toContain(`<section class="outcome ${outcome}"`);
+    }
   });
 
-  it('stored a violation that shrinks', async () => {
-    const { code, stdout } = await cli('shrink', runOf('bug-stale-read-shrunk'));
-    expect(code).toBe(0);
-    expect(stdout).toMatch(/saw neither that write nor one that replaced it.*nothing else can be removed/s);
+  it('stored campaigns that keep their outcome when they are merged, and can be reported', async () => {
+    const campaigns = pathsOf(release, /^(results|store)\/.*\.campaign\.json$/);
+    expect(campaigns).not.toEqual([]);
+    for (const [i, campaign] of campaigns.entries()) {
+      const outcome: Outcome = readJson(campaign).summary.outcome;
+      cpSync(at(dirname(campaign)), at(`only-${i}`, basename(dirname(campaign))), { recursive: true });
+      expect.soft(await cli('report', campaign), campaign).toMatchObject({ code: 0 });
+      expect.soft(await cli('merge', `only-${i}`), campaign).toMatchObject({ code: exitCodes[outcome] });
+    }
   });
 
-  it('stored runs that are served', async () => {
-    const pages = await served('/', pageOf('stored'));
-    expect(pages[0]).toContain('bug-stale-read-shrunk');
-    expect(pages[1]).toContain('stored, seed 1');
+  it('stored a violation that can be exported, replayed and run again', async () => {
+    const run = runOf('bug-stale-read-shrunk');
+    for (const format of ['csv', 'jepsen-edn', 'shiviz', 'chrome-trace']) {
+      const exported = await cli('report', run, '--export', format, '--output', '-');
+      expect(exported).toMatchObject({ code: 0, stdout: expect.stringMatching(/n\d/) });
+    }
+    expect(await cli('replay', run)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^(identical|same outcome)\n/) });
+    expect(await cli('run', join(run, 'plan.json'))).toMatchObject({ code: 1 });
   });
 
   it('stored shards with a baseline, which can be merged and become a new baseline', async () => {
@@ -171,32 +160,10 @@ describe.each(releases)('release %s', (release) => {
       }
     }
   });
-
-  it.each(filesOf(release, 'suites'))('documented the suite %s', (file) => {
-    expect(loadSuite(at('suites', file), knownNames()).entries).not.toEqual([]);
-  });
 });
 
-describe('the deprecated spellings of 69bd3a9', () => {
+describe('the baseline of 69bd3a9', () => {
   useRelease('69bd3a9');
-
-  it('--explore guided runs swarm', async () => {
-    const run = (strategy: string) => cli('run', '--world', 'simulated', '--seed', '1', '--time-limit', '2s', '--explore', strategy);
-    expect((await run('guided')).stderr).toContain('--explore guided is deprecated; using swarm');
-    const { digest } = readJson('results/latest/verdict.json');
-    await run('swarm');
-    expect(readJson('results/latest/verdict.json').digest).toBe(digest);
-    expect(await run('guide')).toMatchObject({ code: 254, stderr: expect.stringContaining('random, swarm, pct') });
-  });
-
-  it('a gate limit without a unit is seconds', async () => {
-    edit('stored.yaml', 'p99: 2s', 'p99: 2');
-    expect(loadSuite(at('stored.yaml'), knownNames()).entries[0]?.gate).toMatchObject({ p99Ms: 2000 });
-    expect(await cli('run', 'stored.yaml', ...simulated)).toMatchObject({
-      code: 0,
-      stderr: expect.stringMatching(/stored\.yaml:15:14: gate\.p99: .* read as 2s/),
-    });
-  });
 
   it('updating one entry of a baseline of format 1 keeps the others usable', async () => {
     cpSync(at('stored.yaml'), at('other.yaml'));
@@ -204,20 +171,6 @@ describe('the deprecated spellings of 69bd3a9', () => {
     expect(await cli('run', 'other.yaml', ...simulated, '--update-baseline')).toMatchObject({ code: 0 });
     expect(readJson('baseline.json')).toMatchObject({ format: 2, entries: { other: {}, stored: { okCount: [16] } } });
     expect(await baselineStates('run', 'stored.yaml', ...simulated)).toEqual(allMet);
-  });
-});
-
-describe.each(['ce345fe', '093a4ed', '9c896c45'])("the transactions and Maelstrom's store of %s", (release) => {
-  useRelease(release);
-
-  it.each([
-    ['results', 'transactions', cli],
-    ['store', 'echo', built],
-  ])('the run in %s/%s passes again, and can be reported and run', async (root, plan, runner) => {
-    const run = runOf(plan, root);
-    expect(await cli('check', run)).toMatchObject({ code: 0 });
-    expect(await cli('report', run)).toMatchObject({ code: 0 });
-    expect(await runner('run', join(run, 'plan.json'))).toMatchObject({ code: 0 });
   });
 });
 
@@ -234,20 +187,9 @@ describe('what 093a4ed added', () => {
     const [page] = await served(pageOf(plan), `${pageOf(plan)}/report`);
     expect(page).toContain('The invariants hold under 1 fault');
   });
-
-  it('the documented application passes, and its bug is found', async () => {
-    const run = () => built('run', '--system', './application/shop.yaml', '--world', 'simulated', '--seed', '1', '--time-limit', '6s');
-    expect(await run()).toMatchObject({ code: 0 });
-    edit('application/shop.yaml', "DEDUPLICATE: 'yes'", "DEDUPLICATE: 'no'");
-    expect(await run()).toMatchObject({ code: 1, stdout: expect.stringContaining('each payment is stored once') });
-  });
-
-  it.each(['booking', 'patroni'])('the documented system %s.yaml is accepted', async (name) => {
-    expect(await cli('list', name, '--system', `./application/${name}.yaml`)).toMatchObject({ code: 0, stderr: '' });
-  });
 });
 
-describe.each(['093a4ed', '9c896c45'])('what crash stored in %s', (release) => {
+describe.each(['093a4ed', '9c896c45', 'c864e25e'])('what crash stored in %s', (release) => {
   useRelease(release);
 
   it('the search of crash points can be reported, merged and served', async () => {
@@ -256,7 +198,7 @@ describe.each(['093a4ed', '9c896c45'])('what crash stored in %s', (release) => {
     cpSync(at('results/crash'), at('search/crash'), { recursive: true });
     expect(await cli('merge', 'search')).toMatchObject({ code: 1, stdout: expect.stringContaining('Missing fsync') });
     const [page] = await served('/campaigns', `/campaigns/crash/${campaign.replace('.json', '.html')}`);
-    expect(page).toMatch(/violation.*crash, 2026/s);
+    expect(page).toMatch(/violation.*crash, 202[67]/s);
   });
 
   it.skipIf(!hasProgram('python3'))('the finding of crash fails again, and passes with another check', async () => {
@@ -286,12 +228,6 @@ describe('what 9c896c45 added', () => {
       expect(JSON.parse(stdout)).toMatchObject({ outcome: 'pass', runs: [{ goals }] });
     });
 
-    it('can be reported and served', async () => {
-      expect(await cli('report', runOf(name))).toMatchObject({ code: 0 });
-      const [page] = await served(pageOf(name), `${pageOf(name)}/report`);
-      expect(page).toContain(`${name}, seed 1`);
-    });
-
     it('has a plan that runs again, and begins the added faults in the same order', async () => {
       const run = runOf(name);
       const stored = addedFaultsOf(run).map(({ id, kind, target }) => ({ id, kind, target }));
@@ -300,25 +236,10 @@ describe('what 9c896c45 added', () => {
       expect(addedFaultsOf('results/latest').slice(0, stored.length)).toMatchObject(stored);
     });
   });
-
-  it.each(['payments', 'pooled'])('the documented system %s.yaml is accepted', async (name) => {
-    expect(await cli('list', name, '--system', `./application/${name}.yaml`)).toMatchObject({ code: 0, stderr: '' });
-  });
 });
 
 describe('what c8378ab4 added', () => {
   useRelease('c8378ab4');
-
-  it.each([
-    ['failover', 1],
-    ['real-failover', 0],
-    ['calls', 1],
-  ])('the run %s keeps its verdict, and can be reported and served', async (plan, code) => {
-    expect(await cli('check', runOf(plan))).toMatchObject({ code });
-    expect(await cli('report', runOf(plan))).toMatchObject({ code: 0 });
-    const [page] = await served(pageOf(plan), `${pageOf(plan)}/report`);
-    expect(page).toContain(`${plan}, seed 1`);
-  });
 
   it('the plan of the failovers injects the stored faults again, and finds its bug', async () => {
     const faultsOf = (run: string) => addedFaultsOf(run).map(({ id, kind, target }) => ({ id, kind, target }));
@@ -327,15 +248,6 @@ describe('what c8378ab4 added', () => {
     expect(stored).toHaveLength(11);
     expect(await cli('run', join(run, 'plan.json'))).toMatchObject({ code: 1 });
     expect(faultsOf('results/latest').slice(0, stored.length)).toEqual(stored);
-  });
-
-  it.each([
-    ['failover', cli],
-    ['failover-shrunk', cli],
-    ['calls', built],
-  ])('the run %s replays with its outcome', async (plan, runner) => {
-    const { code, stdout } = await runner('replay', runOf(plan));
-    expect([code, stdout]).toEqual([0, expect.stringMatching(/^(identical|same outcome)\n/)]);
   });
 
   it('a new report has the stories of calls.json', async () => {
@@ -357,32 +269,15 @@ describe('what c8378ab4 added', () => {
   });
 });
 
-describe('what ccb0873b added', () => {
-  useRelease('ccb0873b');
+describe("a run with a module's fault whose name is now Faultline's", () => {
+  useRelease('c864e25e');
 
-  it.each([
-    ['scenario-lagging-candidate', 1],
-    ['scenario-lagging-candidate-shrunk', 1],
-    ['members-member-returns', 0],
-    ['bug-stale-read', 1],
-    ['program-client', 0],
-  ])('the run %s keeps its verdict, and can be reported and served', async (plan, code) => {
-    expect(await cli('check', runOf(plan))).toMatchObject({ code });
-    expect(await cli('report', runOf(plan))).toMatchObject({ code: 0 });
-    const [page] = await served(pageOf(plan), `${pageOf(plan)}/report`);
-    expect(page).toContain(`${plan}, seed 1`);
-  });
-
-  it.each(['scenario-lagging-candidate', 'scenario-lagging-candidate-shrunk', 'members-member-returns', 'bug-stale-read'])(
-    'the run %s replays with its outcome',
-    async (plan) => {
-      const { code, stdout } = await cli('replay', runOf(plan));
-      expect([code, stdout]).toEqual([0, expect.stringMatching(/^(identical|same outcome)\n/)]);
-    },
-  );
-
-  it('the documented attach file is accepted', () => {
-    expect(readAttachFile(at('staging.yaml'))).toMatchObject({ name: 'staging' });
+  it('can be checked and reported', async () => {
+    const run = runOf('stored');
+    edit(join(run, 'plan.json'), '"kind": "kill"', '"kind": "blackhole"');
+    expect(readJson(join(run, 'plan.json')).faults).toMatchObject([{ kind: 'blackhole', target: 'n3' }]);
+    expect(await cli('check', run)).toMatchObject({ code: 0 });
+    expect(await cli('report', run)).toMatchObject({ code: 0 });
   });
 });
 

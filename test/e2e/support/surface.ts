@@ -1,4 +1,4 @@
-/** The public names of a built checkout. Each release keeps them as `surface.json`, and the test of releases fails when one disappears. */
+/** The public names of a built checkout. The last release keeps them as `surface.json`, and the test of releases fails when one disappears. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -10,9 +10,12 @@ import { type CommandStep, excerpt, save, stepsOf, withoutNumbers } from './page
 const exitCodes: Readonly<Record<string, number>> = { PASS: 0, VIOLATION: 1, INCONCLUSIVE: 2, BROKEN: 255, invalid: 1 };
 const isWriting = process.env['FAULTLINE_WRITE_OUTPUT'] === '1';
 
-/** A course must show both a pass and a violation. `isPacked`: a shell runs each command as written, in an install of the packed file. */
-export async function followPage(name: string, { isCourse = false, isPacked = false } = {}): Promise<void> {
-  const page = readFileSync(join(repository, name), 'utf8');
+/**
+ * A course must show both a pass and a violation. `isPacked`: a shell runs each command as written, in an install of the packed file.
+ * `released`: the page's text in a release. Its commands must keep their outcomes and exit codes, but may print other sentences.
+ */
+export async function followPage(name: string, { isCourse = false, isPacked = false, released = '' } = {}): Promise<void> {
+  const page = released || readFileSync(join(repository, name), 'utf8');
   const steps = stepsOf(page);
   const verdicts = steps.flatMap((step) => (step.kind === 'command' && step.shown !== undefined ? [verdictOf(step.shown.text)] : []));
   expect(verdicts).not.toEqual([]);
@@ -38,6 +41,7 @@ export async function followPage(name: string, { isCourse = false, isPacked = fa
       const { code, stdout, stderr } = isPacked ? runInShell(folder, step) : await runCli(folder, ...argumentsOf(step));
       const verdict = verdictOf(text);
       expect([verdictOf(stdout), code], `${step.command}\n${stdout}${stderr}`).toEqual([verdict, exitCodes[verdict] ?? 0]);
+      if (released !== '') continue;
       const printed = excerpt(stdout, text);
       const stablePart = isReal ? headlineOf : withoutNumbers;
       if ((isReal && !isPacked) || stablePart(printed) === stablePart(text)) continue;

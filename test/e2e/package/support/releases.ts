@@ -1,12 +1,18 @@
 /** Projects that hold the files of a release, for the tests of releases. docs/contributing.md describes the fixtures. */
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach } from 'vitest';
+import type { Outcome, WorldName } from '../../../../src/core/index.ts';
 import { type CliResult, runBuilt, runCli } from '../../support/cli.ts';
 import { makeProject, repository } from '../../support/own-project.ts';
 
 export const fixtures: string = join(repository, 'test/releases');
+
+export const releases: readonly string[] = readdirSync(fixtures);
+/** The only release whose manual and interfaces are kept. */
+export const lastRelease = 'c864e25e';
+export const exitCodes: Readonly<Partial<Record<Outcome, number>>> = { pass: 0, violation: 1, inconclusive: 2 };
 
 let project: ReturnType<typeof makeProject>;
 
@@ -58,4 +64,34 @@ export function edit(file: string, from: string | RegExp, to: string): void {
 export function runOf(plan: string, root = 'results'): string {
   const folder = readdirSync(at(root, plan)).find((name) => !name.endsWith('.json'));
   return join(root, plan, folder ?? '');
+}
+
+export interface StoredRun {
+  /** The name of its plan's folder, like `stored`. */
+  readonly name: string;
+  /** Relative to the project. */
+  readonly folder: string;
+  readonly world: WorldName;
+  readonly outcome: Outcome;
+}
+
+/** Every run in the release's `results` and `store`. */
+export function storedRunsOf(release: string): StoredRun[] {
+  return pathsOf(release, /^(results|store)\/.*\/plan\.json$/).map((plan) => {
+    const folder = dirname(plan);
+    const { world } = JSON.parse(readFixture(release, plan));
+    const { outcome } = JSON.parse(readFixture(release, join(folder, 'verdict.json')));
+    return { name: basename(dirname(folder)), folder, world, outcome };
+  });
+}
+
+/** The paths in the release's folder that match, without the `.gz` of a packed file. */
+export function pathsOf(release: string, pattern: RegExp): string[] {
+  const paths = readdirSync(join(fixtures, release), { recursive: true, encoding: 'utf8' });
+  return paths.map((path) => path.replace(/\.gz$/, '')).filter((path) => pattern.test(path));
+}
+
+export function readFixture(release: string, path: string): string {
+  const file = join(fixtures, release, path);
+  return existsSync(file) ? readFileSync(file, 'utf8') : gunzipSync(readFileSync(`${file}.gz`)).toString();
 }
