@@ -31,7 +31,9 @@ describe.each(releases)('release %s', (release) => {
   it('stored a violation that shrinks', async () => {
     const { code, stdout } = await cli('shrink', runOf('bug-stale-read-shrunk'));
     expect(code).toBe(0);
-    expect(stdout).toMatch(/saw neither that write nor one that replaced it.*nothing else can be removed/s);
+    // The run of c864e25e appends, and the others write.
+    const finding = release === 'c864e25e' ? 'missed an acknowledged write' : 'saw neither that write nor one that replaced it';
+    expect(stdout).toMatch(new RegExp(`${finding}.*nothing else can be removed`, 's'));
   });
 });
 

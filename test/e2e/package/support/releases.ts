@@ -18,19 +18,14 @@ let project: ReturnType<typeof makeProject>;
 
 /** Gives each test of the enclosing `describe` a new project with the files of this release. */
 export function useRelease(release: string): void {
-  useProject();
-  beforeEach(() => unpack(release, project.path));
-}
-
-/** Gives each test of the enclosing `describe` an empty project. */
-export function useProject(): void {
   beforeEach(() => {
     project = makeProject();
+    unpack(release, project.path);
   });
   afterEach(() => project.remove());
 }
 
-export function unpack(release: string, folder: string): void {
+function unpack(release: string, folder: string): void {
   cpSync(join(fixtures, release), folder, { recursive: true });
   for (const name of readdirSync(join(fixtures, release), { recursive: true, encoding: 'utf8' }).filter((each) => each.endsWith('.gz'))) {
     const file = join(folder, name);
