@@ -5,5 +5,5 @@
 export { type BaselineEntries, baselineFormat, parseBaseline } from './baseline.ts';
 export { parseCampaign } from './campaign.ts';
 export { describeNewerFormat } from './newer.ts';
-export { migratePlan } from './plan.ts';
+export { isStoredFaultOfModule, migratePlan } from './plan.ts';
 export { outcomeOfVerdict, parseVerdict } from './verdict.ts';

@@ -10,6 +10,11 @@ export function migratePlan(plan: unknown): unknown {
   return isJsonObject(plan) && plan['format'] === 1 ? fromFormat1(plan) : plan;
 }
 
+/** Up to 0.5.0, a module's fault could have these names. Faultline's own steps of these kinds have no `target`. */
+export function isStoredFaultOfModule(step: JsonObject): boolean {
+  return (step['kind'] === 'fragment' || step['kind'] === 'blackhole') && 'target' in step;
+}
+
 function fromFormat1({ edition: _edition, ...plan }: JsonObject): unknown {
   const { aims } = plan;
   return { ...plan, format: 2, ...(isJsonObject(aims) && { aims: aimsFromFormat1(aims, plan) }) };

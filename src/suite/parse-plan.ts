@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import {
   badInput,
-  builtInKindOf,
   type CorePlan,
   canServe,
   consistencyLevels,
@@ -11,6 +10,7 @@ import {
   type FaultSpec,
   type FaultStep,
   faultKinds,
+  isFaultlinesKind,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -36,7 +36,7 @@ import {
   unansweredDequeues,
   worldNames,
 } from '../core/index.ts';
-import { migratePlan } from '../formats/index.ts';
+import { isStoredFaultOfModule, migratePlan } from '../formats/index.ts';
 import { checkNames } from './check-steps.ts';
 import { nestingProblem } from './input-file.ts';
 import { problemsOf } from './issues.ts';
@@ -114,7 +114,7 @@ function withFaultsOfSystem(parsed: ReturnType<typeof planSchema.safeParse>, val
 
 function isOfSystem(step: unknown): step is JsonObject & { readonly kind: string } {
   if (!isJsonObject(step) || typeof step['kind'] !== 'string') return false;
-  if (builtInKindOf({ ...step, kind: step['kind'] }) !== undefined) return false;
+  if (isFaultlinesKind(step['kind']) && !isStoredFaultOfModule(step)) return false;
   // A step with a field like `shape` has a misspelt kind of Faultline's.
   return !Object.values(faultKinds).some(({ fields }) => Object.keys(fields).some((field) => field !== 'target' && field in step));
 }

@@ -33,7 +33,7 @@ export interface Suite {
   readonly description?: string;
   readonly entries: readonly SuiteEntry[];
   readonly plans?: SuitePlans;
-  /** About deprecated spellings, each with its place. */
+  /** Each begins with its place. */
   readonly warnings?: readonly string[];
 }
 
