@@ -107,15 +107,6 @@ const copied = [
 ];
 for (const path of copied) cpSync(join(dist, '..', path), join(dist, path), { recursive: true });
 
-// Users' scripts and modules load the examples from the folders in which earlier versions have them. Git ignores these copies.
-for (const name of ['application', 'crash', 'maelstrom', 'own-raft', 'own-system']) {
-  const sources = ['docs/examples', 'src/cli/commands/init/templates'].map((folder) => join(dist, '..', folder, name));
-  for (const source of sources.filter(existsSync)) cpSync(source, join(dist, '../docs', name), { recursive: true });
-}
-const isScript = (path) => !path.endsWith('.md');
-for (const folder of ['docs/findings', 'docs/examples/findings'])
-  cpSync(join(dist, '../findings'), join(dist, '..', folder), { recursive: true, filter: isScript });
-
 // The bundles contain code of npm packages, whose licences must be distributed with it: dist/licences.txt.
 const packages = new Set(
   output.flatMap(({ moduleIds = [] }) => moduleIds.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id)?.[0] ?? [])),

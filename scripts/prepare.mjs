@@ -6,20 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The build copies these. */
-const examples = ['application', 'crash', 'maelstrom', 'own-raft', 'own-system'].map((name) => `docs/examples/${name}`);
-const sources = [
-  'src',
-  'nodes',
-  'workloads',
-  'checkers',
-  'scripts',
-  'findings',
-  ...examples,
-  'package.json',
-  'package-lock.json',
-  'tsconfig.json',
-];
+const sources = ['src', 'nodes', 'workloads', 'checkers', 'scripts', 'package.json', 'package-lock.json', 'tsconfig.json'];
 /** A file of the first step of the build, and one of the last. */
 const [beganAt, endedAt] = ['checkers/porcupine-wasm/dist/kernel-bytes.js', 'dist/code-hash.txt'].map(modifiedAt);
 

@@ -1,5 +1,8 @@
 // @ts-check
-/** A test of the store with Vitest: `npx vitest run`. Other test frameworks work too. */
+/**
+ * A test of the store with Vitest. Save it beside the `system.mjs` of `faultline init --own`, and run
+ * `npx vitest run`. Other test frameworks work too.
+ */
 import { join } from 'node:path';
 import { run } from 'faultline';
 import { expect, it } from 'vitest';

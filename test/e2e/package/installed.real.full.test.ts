@@ -18,12 +18,13 @@ afterAll(() => folder.remove());
 const readText = (path: string): string => readFileSync(join(repository, path), 'utf8');
 
 describe('the test of the example', () => {
-  const example = join(project, 'node_modules', 'faultline', 'docs', 'own-system');
+  const installed = join(project, 'node_modules', 'faultline');
   const store = join(project, 'store');
 
   it('passes, and its assertion explains the violation if the store has a bug', () => {
     symlinkSync(join(repository, 'node_modules', 'vitest'), join(project, 'node_modules', 'vitest'));
-    cpSync(example, store, { recursive: true });
+    cpSync(join(installed, 'dist/src/cli/commands/init/templates/own-system'), store, { recursive: true });
+    cpSync(join(installed, 'docs/examples/own-system/faults.spec.mjs'), join(store, 'faults.spec.mjs'));
     const text = readFileSync(join(store, 'faults.spec.mjs'), 'utf8');
     writeFileSync(
       join(store, 'bug.spec.mjs'),

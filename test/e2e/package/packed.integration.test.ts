@@ -34,6 +34,8 @@ describe('the packed file', () => {
         'dist/nodes/raft/main.js',
         'node_modules/porcupine-wasm/dist/node.js',
         '.devcontainer/Dockerfile',
+        'docs/examples/crash/counter.py',
+        'findings/mosquitto.sh',
         'workloads/suites/smoke.yaml',
         'workloads/suites/schema.json',
         ...guides.map((name) => `docs/${name}`),
@@ -41,24 +43,9 @@ describe('the packed file', () => {
     );
     // No other files, and no tests or sources in dist.
     const shipped =
-      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|nodes|nodes\/sharded-raft|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|application|crash|findings|own-system|own-raft|lessons|maelstrom)|\.devcontainer|findings|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
+      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|nodes|nodes\/sharded-raft|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|lessons)|\.devcontainer|findings|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
     expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     expect(paths.filter((path) => /\.map$|\.test\.|\/test-|(?<!\.d)\.ts$/.test(path))).toEqual([]);
-  });
-
-  it('contains the examples at their released paths too', () => {
-    const released = [
-      'docs/application/shop.yaml',
-      'docs/crash/counter.py',
-      'docs/findings/mosquitto.sh',
-      'docs/examples/findings/mosquitto.sh',
-      'findings/README.md',
-      'docs/maelstrom/broadcast.mjs',
-      'docs/own-raft/hashicorp/main.go',
-      'docs/own-system/system.mjs',
-      'docs/own-system/queue/system.mjs',
-    ];
-    expect(paths).toEqual(expect.arrayContaining([...released, 'docs/examples/crash/counter.py']));
   });
 
   const code = paths.filter((path) => /^dist\/.*\.(js|d\.ts)$/.test(path));
