@@ -37,7 +37,6 @@ const entries = [
   'src/api/index',
   'src/system/index',
   'src/system/node-main',
-  'src/porcupine-wasm',
   'checkers/transactions/library',
 ];
 
@@ -59,6 +58,12 @@ const { output } = await build({
     banner: "const distUrl = import.meta.url.slice(0, import.meta.url.lastIndexOf('/dist/') + 6);",
   },
   plugins: [
+    {
+      name: 'checker-by-path',
+      // The checker is packed in its own folder, where it finds its worker and its CSV parser. No user has it under its name.
+      resolveId: (specifier) =>
+        specifier.startsWith('porcupine-wasm') ? { id: fileURLToPath(import.meta.resolve(specifier)), external: 'relative' } : undefined,
+    },
     {
       name: 'lazy-systems',
       // The list imports every system. In the bundles it has only their names, and loads a system when a command uses it.
@@ -144,5 +149,5 @@ shipOnly(dist, {
     'licences.txt',
     'code-hash.txt',
   ],
-  types: Object.values(manifest.exports).flatMap(({ types }) => (types === undefined ? [] : [relative('dist', types)])),
+  types: Object.values(manifest.exports).flatMap(({ types }) => (types?.startsWith('./dist/') ? [relative('dist', types)] : [])),
 });

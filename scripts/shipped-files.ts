@@ -3,7 +3,7 @@
  * only for tests and benchmarks, and imports packages that a user does not have.
  */
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 
 /** Paths are relative to dist. */
 export interface ShippedFiles {
@@ -13,9 +13,14 @@ export interface ShippedFiles {
   readonly types: readonly string[];
 }
 
-/** Writes dist/.npmignore, which npm applies within `files` of package.json. Throws if a file is missing. */
+/**
+ * Writes dist/.npmignore, which npm applies within `files` of package.json, and makes the shipped
+ * declarations import the checker by its path. Throws if a file is missing.
+ */
 export function shipOnly(dist: string, { runtime, types }: ShippedFiles): void {
-  const paths = [...runtime, ...reachableDeclarations(dist, types)].sort();
+  const declarations = reachableDeclarations(dist, types);
+  for (const file of declarations) importCheckerByPath(join(dist, file), join(dist, '../checkers/porcupine-wasm'));
+  const paths = [...runtime, ...declarations].sort();
   const exceptions = paths.map((path) => (statSync(join(dist, path)).isDirectory() ? `!/${path}/**` : `!/${path}`));
   writeFileSync(join(dist, '.npmignore'), ['*', ...exceptions, '__pycache__', ''].join('\n'));
 }
@@ -29,4 +34,14 @@ function reachableDeclarations(dist: string, entries: readonly string[]): Set<st
     for (const [, module] of code.matchAll(relativeImport)) reached.add(join(dirname(file), `${module}.d.ts`));
   }
   return reached;
+}
+
+function importCheckerByPath(declarationFile: string, checkerFolder: string): void {
+  const { exports } = JSON.parse(readFileSync(join(checkerFolder, 'package.json'), 'utf8'));
+  const checkerImport = /(?<=(?:from |import\()['"])porcupine-wasm([^'"]*)/g;
+  const code = readFileSync(declarationFile, 'utf8').replace(checkerImport, (_, subpath: string) => {
+    const module = join(checkerFolder, exports[`.${subpath}`].default);
+    return relative(dirname(declarationFile), module);
+  });
+  writeFileSync(declarationFile, code);
 }

@@ -38,6 +38,5 @@ function exportsOf(file: string): string[] {
 }
 
 function declarationsOf(specifier: string, importer: string): string {
-  if (specifier === 'porcupine-wasm') return join(repository, 'checkers/porcupine-wasm/dist/index.d.ts');
   return join(dirname(importer), specifier.replace(/\.ts$/, '.d.ts'));
 }

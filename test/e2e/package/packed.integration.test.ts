@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, normalize } from 'node:path';
+import { build } from 'esbuild';
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeFolder } from '../support/cli.ts';
 import { makeInstalledProject, repository } from '../support/own-project.ts';
@@ -32,7 +33,8 @@ describe('the packed file', () => {
         'dist/nodes/adapters/ovsdb/relay-main.js',
         'dist/src/cli/commands/init/templates/Dockerfile.dockerignore',
         'dist/nodes/raft/main.js',
-        'node_modules/porcupine-wasm/dist/node.js',
+        'checkers/porcupine-wasm/dist/node.js',
+        'checkers/porcupine-wasm/dist/async/worker.js',
         '.devcontainer/Dockerfile',
         'docs/examples/crash/counter.py',
         'findings/mosquitto.sh',
@@ -43,9 +45,19 @@ describe('the packed file', () => {
     );
     // No other files, and no tests or sources in dist.
     const shipped =
-      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|nodes|nodes\/sharded-raft|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|lessons)|\.devcontainer|findings|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
+      /^((checkers\/porcupine-wasm\/)?package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|nodes|nodes\/sharded-raft|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|lessons)|\.devcontainer|findings|workloads\/suites|dist|checkers\/porcupine-wasm\/dist)\/.+)$/;
     expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     expect(paths.filter((path) => /\.map$|\.test\.|\/test-|(?<!\.d)\.ts$/.test(path))).toEqual([]);
+  });
+
+  it('names only dependencies that come from the registry', () => {
+    const manifest = JSON.parse(readFileSync(join(project, 'node_modules/faultline/package.json'), 'utf8'));
+    const fields = Object.keys(manifest).filter((field) => /dependencies$/i.test(field));
+    expect(fields).toEqual(['dependencies', 'devDependencies']);
+    // The lock file has a checksum for each package of the registry, and none for a workspace.
+    const { packages } = JSON.parse(readText('package-lock.json'));
+    const names = fields.flatMap((field) => Object.keys(manifest[field]));
+    expect(names.filter((name) => packages[`node_modules/${name}`]?.integrity === undefined)).toEqual([]);
   });
 
   const code = paths.filter((path) => /^dist\/.*\.(js|d\.ts)$/.test(path));
@@ -126,6 +138,12 @@ it('checks a history without loading a driver or a parser of another format', ({
 });
 
 describe('a project that installed only faultline', () => {
+  it('can bundle the checker library for a browser', async () => {
+    const stdin = { contents: "export { check } from 'faultline/porcupine-wasm';", resolveDir: project };
+    const { metafile } = await build({ stdin, bundle: true, format: 'esm', platform: 'browser', write: false, metafile: true });
+    expect(Object.values(metafile.outputs)).toMatchObject([{ exports: ['check'], imports: [] }]);
+  });
+
   it('can check transactions, with types', () => {
     const lines = [
       "import { checkTransactions, type TransactionEvent } from 'faultline/transactions';",

@@ -22,7 +22,7 @@ export interface Packed {
 }
 
 /**
- * A project as it is after `npm i ./faultline-<version>.tgz`: the files of the package with its bundled dependencies, the other declared
+ * A project as it is after `npm i ./faultline-<version>.tgz`: the files of the package, the declared
  * dependencies beside it, and the program's link in `.bin`. Nothing is downloaded: the dependencies are those of this checkout.
  */
 export function makeInstalledProject(): ReturnType<typeof makeFolder> & { readonly packed: Packed } {
@@ -32,13 +32,11 @@ export function makeInstalledProject(): ReturnType<typeof makeFolder> & { readon
   mkdirSync(installed, { recursive: true });
   const packed = pack(folder.path);
   execFileSync('tar', ['-xzf', join(folder.path, packed.filename), '-C', installed, '--strip-components=1']);
-  const { bin, dependencies, bundleDependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as {
+  const { bin, dependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as {
     readonly bin: Readonly<Record<string, string>>;
     readonly dependencies: Readonly<Record<string, string>>;
-    readonly bundleDependencies: readonly string[];
   };
-  for (const name of Object.keys(dependencies).filter((each) => !bundleDependencies.includes(each)))
-    link(join(repository, 'node_modules', name), join(modules, name));
+  for (const name of Object.keys(dependencies)) link(join(repository, 'node_modules', name), join(modules, name));
   for (const [name, file] of Object.entries(bin)) link(join(installed, file), join(modules, '.bin', name));
   return { ...folder, packed };
 }
@@ -48,7 +46,7 @@ function link(target: string, path: string): void {
   symlinkSync(target, path);
 }
 
-function pack(destination: string): Packed {
+export function pack(destination: string): Packed {
   const text = execFileSync('npm', ['pack', '--json', '--ignore-scripts', '--pack-destination', destination], {
     cwd: repository,
     encoding: 'utf8',
