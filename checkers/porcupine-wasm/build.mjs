@@ -49,10 +49,9 @@ function compileTypes() {
 }
 
 async function bundle() {
+  const entries = ['index', 'node', 'files/index', 'files/text', 'formats/json', 'reading/index', 'cli/main', 'async/worker'];
   await build({
-    entryPoints: ['index.ts', 'node.ts', 'files/index.ts', 'formats/json.ts', 'reading/index.ts', 'cli/main.ts', 'async/worker.ts'].map(
-      (path) => join(here, 'src', path),
-    ),
+    entryPoints: entries.map((entry) => join(here, 'src', `${entry}.ts`)),
     outdir: out,
     outbase: join(here, 'src'),
     bundle: true,
@@ -67,7 +66,7 @@ async function bundle() {
   chmodSync(join(out, 'cli', 'main.js'), 0o755);
 }
 
-/** The package is bundled into Faultline's tarball without dependencies, so it carries its CSV parser, which only a table loads. */
+/** The package is a folder of Faultline's packed file and has no dependencies, so it carries its CSV parser, which only a table loads. */
 function copyPapaParse() {
   const read = (name) => readFileSync(require.resolve(`papaparse/${name}`), 'utf8');
   writeFileSync(join(out, 'papaparse.cjs'), `/*\n${read('LICENSE')}*/\n${read('papaparse.js')}`);

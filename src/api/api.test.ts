@@ -73,7 +73,7 @@ describe('check', () => {
   it('reads arrays and files by the same rules, and returns the warnings', async () => {
     const records = [...write, ...reading(7)].map(({ process, value, ...rest }) => ({ ...rest, client: ['a', 'b'][process], body: value }));
     const file = join(folder.path, 'mapped.json');
-    writeFileSync(file, JSON.stringify(records), 'utf16le');
+    writeFileSync(file, `\ufeff${JSON.stringify(records)}`, 'utf16le');
     for (const history of [records, file]) {
       await expect(check(history, { model: 'register' })).rejects.toMatchObject({ code: 'bad-field', exitCode: 254 });
       expect(await check(history, { model: 'register', fields: { value: 'body' } })).toMatchObject({

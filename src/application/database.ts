@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
+  badInput,
   type Driver,
   type DriverSession,
   FaultlineError,
@@ -38,7 +39,7 @@ export class Database {
     this.#service = service;
     this.#driver = driver;
     this.#shipped = shipped;
-    this.#schema = service.schema === undefined ? undefined : readInputFile(resolve(folder, service.schema));
+    this.#schema = service.schema === undefined ? undefined : readSchema(resolve(folder, service.schema));
   }
 
   /** For a program that `speaks` a shipped database: its status says whether a node is the primary, and one of them must be. */
@@ -137,6 +138,14 @@ export class Database {
       signal.removeEventListener('abort', session.close);
       session.close();
     }
+  }
+}
+
+function readSchema(file: string): string {
+  try {
+    return readInputFile(file);
+  } catch (error) {
+    throw badInput('unreadable', `expected a schema that can be read: ${messageOf(error)}`, { file });
   }
 }
 

@@ -1,19 +1,34 @@
 /** Reads the files that users edit (suites, plans, baselines), within bounds that keep a refusal quick. */
 import { closeSync, openSync, readSync } from 'node:fs';
+import { decodeText } from 'porcupine-wasm/internal/text';
 import type { Path, Problem } from './problems.ts';
 
 const MIB = 1024 * 1024;
 
 /**
- * The text of a file in UTF-8, or in UTF-16 with a byte order mark, as PowerShell writes it. Throws a plain error if the file is unreadable
- * or too large. The size is counted while reading, because a pipe has none.
+ * The text of a file in UTF-8, or in UTF-16 with a byte order mark, as PowerShell writes it. Throws a plain error if the file is unreadable,
+ * too large, or in another encoding.
  */
 export function readInputFile(file: string, maxMiB = 64): string {
-  return readInputText(file, maxMiB).replace(/\r(?!\n)/g, '\n');
+  return readText(file, maxMiB, { fatal: true }).replace(/\r(?!\n)/g, '\n');
 }
 
-/** Like `readInputFile`, but a carriage return without a line feed stays as it is. */
+/**
+ * For the files of other programs, which accept a comment in any encoding. Invalid bytes become U+FFFD,
+ * and a carriage return without a line feed stays as it is.
+ */
 export function readInputText(file: string, maxMiB: number): string {
+  return readText(file, maxMiB, { fatal: false });
+}
+
+function readText(file: string, maxMiB: number, options: { readonly fatal: boolean }): string {
+  const text = [...decodeText([readBytes(file, maxMiB)], options)].join('');
+  if (text.includes('\0')) throw new Error('the file contains NUL bytes; save it as UTF-8 text');
+  return text;
+}
+
+/** The size is counted while reading, because a pipe has none. */
+function readBytes(file: string, maxMiB: number): Buffer {
   const chunks: Buffer[] = [];
   const buffer = Buffer.allocUnsafe(MIB);
   const descriptor = openSync(file, 'r');
@@ -27,11 +42,7 @@ export function readInputText(file: string, maxMiB: number): string {
   } finally {
     closeSync(descriptor);
   }
-  const bytes = Buffer.concat(chunks);
-  const mark = bytes.toString('hex', 0, 2);
-  const text = new TextDecoder(mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8').decode(bytes);
-  if (text.includes('\0')) throw new Error('the file contains NUL bytes; save it as UTF-8 text');
-  return text;
+  return Buffer.concat(chunks);
 }
 
 /** How much of the path to a value that is too deep a message shows. */

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { isYamlPath, orUndefined } from '../../core/index.ts';
-import { readInputFile } from '../../suite/index.ts';
+import { readInputText } from '../../suite/index.ts';
 
 export interface ProjectFile {
   /** Absolute. */
@@ -74,5 +74,5 @@ function isPathIn(folder: string, word: string): boolean {
 
 function readProjectText(path: string): string {
   if (!isCode(path) && !isYamlPath(path) && !configuration.test(path)) return '';
-  return orUndefined(() => readInputFile(path, FILE_MIB_MAX)) ?? '';
+  return orUndefined(() => readInputText(path, FILE_MIB_MAX)) ?? '';
 }

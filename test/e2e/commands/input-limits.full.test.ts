@@ -107,4 +107,6 @@ it('reads files with a byte order mark, in UTF-16, and with CR line ends', () =>
   }
   writeFileSync(file, text, 'utf16le');
   expect(() => readInputFile(file)).toThrow('save it as UTF-8');
+  writeFileSync(file, text, 'latin1');
+  expect(() => readInputFile(file)).toThrow('not valid UTF-8');
 });

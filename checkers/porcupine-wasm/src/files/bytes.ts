@@ -1,20 +1,9 @@
 /** From a path to text: standard input, Jepsen's store folders, gzip and encodings. */
-import { isAscii } from 'node:buffer';
 import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { mustFitMemory, OutOfMemory } from './memory-limit.ts';
-
-/** A file that cannot be read as text. */
-export class FileError extends Error {
-  override readonly name: string = 'FileError';
-  readonly code: string;
-
-  constructor(code: string, message: string) {
-    super(message);
-    this.code = code;
-  }
-}
+import { decodeText, FileError } from './text.ts';
 
 /** Loads a module when a file needs it. Reading is synchronous, so `import()` will not do. */
 export function loadModule<Module>(name: string): Module {
@@ -51,22 +40,15 @@ function tryStat(path: string): Stats | undefined {
   }
 }
 
-/** The text of a file in pieces. Invalid bytes are refused, because replacing them could make two different values equal. */
+/** The text of a file in pieces. Throws FileError. */
 export function* textOf(path: string, pieceBytes: number = chunkBytes): Generator<string> {
-  let decoder: TextDecoder | undefined;
   let endsLinesWithCr: boolean | undefined;
-  let isAllAscii = true;
-  for (const chunk of unpacked(readByteChunks(path, pieceBytes))) {
-    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
-    // ASCII needs no decoding. The decoder gets all pieces from the first other one on, because a character may span two.
-    isAllAscii &&= decoder.encoding === 'utf-8' && isAscii(chunk);
-    const decoded = isAllAscii ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString('latin1') : decode(decoder, chunk);
+  for (const decoded of decodeText(onlyText(unpacked(readByteChunks(path, pieceBytes))))) {
     // Each of several joined files may begin with a byte order mark.
     const text = decoded.replaceAll('\n\ufeff', '\n');
     endsLinesWithCr ??= !text.includes('\n') && /\r./.test(text);
     yield endsLinesWithCr ? text.replaceAll('\r', '\n') : text;
   }
-  if (decoder !== undefined) yield decode(decoder, undefined);
 }
 
 /** The bytes of a file, or of standard input for `-`. Each piece but the last is full, and is valid until the next one is read. */
@@ -141,24 +123,22 @@ const signatures: readonly (readonly [hex: RegExp, what: string])[] = [
   [/^504b0304/, 'a zip archive or a workbook; unpack it, or save it as CSV'],
   [/^(?:28b52ffd|fd377a58|425a68|1f8b)/, 'an archive of zstd, xz, bzip2, or gzip within gzip; unpack it first'],
   [/^(?:fffe0000|0000feff)/, 'UTF-32; save it as UTF-8'],
+  [/^(?:(?!00)..00|00(?!00))/, 'NUL bytes, as in UTF-16 without a byte order mark; save it as UTF-8'],
 ];
 
-/** A history begins with an ASCII character, so a zero byte reveals UTF-16 that has no byte order mark. */
-function encodingOf(start: Uint8Array): string {
+function* onlyText(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
+  let isFirst = true;
+  for (const chunk of chunks) {
+    if (isFirst) mustBeText(chunk);
+    isFirst = false;
+    yield chunk;
+  }
+}
+
+function mustBeText(start: Uint8Array): void {
   const hex = Buffer.from(start.subarray(0, 4)).toString('hex');
   const other = signatures.find(([signature]) => signature.test(hex));
   if (other !== undefined) throw new FileError('unreadable', `expected a history as text, got ${other[1]}`);
-  if (/^(?:fffe|(?!00)..00)/.test(hex)) return 'utf-16le';
-  return /^(?:feff|00(?!00))/.test(hex) ? 'utf-16be' : 'utf-8';
-}
-
-function decode(decoder: TextDecoder, chunk: Uint8Array | undefined): string {
-  try {
-    return decoder.decode(chunk, { stream: chunk !== undefined });
-  } catch {
-    const got = `got bytes that are not valid ${decoder.encoding.toUpperCase()}`;
-    throw new FileError('unreadable', `expected a history in UTF-8 or UTF-16, ${got}; convert its encoding, for example with iconv`);
-  }
 }
 
 /** Node aborts when its heap is full, and the check needs about as much memory again as the events. */

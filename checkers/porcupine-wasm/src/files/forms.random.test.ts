@@ -100,7 +100,7 @@ const encodings: readonly ((text: string) => Buffer)[] = [
   (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n\r\n')}`),
   (text) => Buffer.from(text.replaceAll('\n', '\r')),
   (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
-  (text) => Buffer.from(text, 'utf16le').swap16(),
+  (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
   (text) => gzipSync(text),
 ];
 

@@ -6,9 +6,10 @@ import { type ColumnHistory, longFileBytes, readLongFile } from '../columns/inde
 import { type FormatName, formats, HistoryReader } from '../formats/index.ts';
 import { formatOf } from '../formats/reader.ts';
 import type { RecordedHistory, RecordOptions } from '../formats/records.ts';
-import { FileError, historyInStore, mustHaveMemory, readByteChunks, regularFileBytes, textOf, wholeFileLimitBytes } from './bytes.ts';
+import { historyInStore, mustHaveMemory, readByteChunks, regularFileBytes, textOf, wholeFileLimitBytes } from './bytes.ts';
 import { findHeader, readCsv } from './csv.ts';
 import { openLongEdn, readEdnColumns } from './long-edn.ts';
+import { FileError } from './text.ts';
 
 export { freeMemoryBytes, mustFitMemory, OutOfMemory, withMemoryLimit } from './memory-limit.ts';
 export { type StreamedHistory, streamEvents, streamPlainLines } from './plain-lines.ts';

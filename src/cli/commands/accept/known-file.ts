@@ -16,6 +16,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
+import { decodeText, encodingOf } from 'porcupine-wasm/internal/text';
 import { badInput, FaultlineError, type KnownFinding, messageOf, orUndefined } from '../../../core/index.ts';
 import { isInlineEntry, knownFilesOf, type StoredCommand } from '../../../report/index.ts';
 import { temporaryBeside } from '../../../store/index.ts';
@@ -111,14 +112,12 @@ export function addToKnownFile(file: string, entries: readonly KnownFinding[]): 
   });
 }
 
-/** For the encodings of `readInputFile`. Bytes that are no text are refused, because they would be lost. */
+/** Keeps the encoding and the byte order mark. */
 function editText(bytes: Buffer, edit: (text: string) => string): Buffer {
-  const mark = bytes.toString('hex', 0, 2);
-  const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8';
-  const text = orUndefined(() => new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes));
-  if (text === undefined) throw new Error('it has bytes that are no text; save it as UTF-8');
-  const edited = text.startsWith('\ufeff') ? `\ufeff${edit(text.slice(1))}` : edit(text);
-  const encoded = Buffer.from(edited, encoding === 'utf-8' ? 'utf8' : 'utf16le');
+  const encoding = encodingOf(bytes);
+  const edited = edit([...decodeText([bytes])].join(''));
+  if (encoding === 'utf-8') return Buffer.from(bytes.toString('utf8', 0, 3) === '\ufeff' ? `\ufeff${edited}` : edited);
+  const encoded = Buffer.from(`\ufeff${edited}`, 'utf16le');
   return encoding === 'utf-16be' ? encoded.swap16() : encoded;
 }
 
