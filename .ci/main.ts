@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
 import { execa } from 'execa';
-import { runStage, type Stage, type StageResult } from './stage.ts';
+import { describeSlowestFiles, runStage, type Stage, type StageResult } from './stage.ts';
 
 const SEED_MAX = 1_000_000;
 /** Its folder in test/releases has the sample of its commands. */
@@ -53,6 +53,7 @@ function printSummary(results: readonly StageResult[]): void {
   const passed = results.reduce((sum, result) => sum + result.passed, 0);
   const failed = results.reduce((sum, result) => sum + result.failed, 0);
   console.log();
+  for (const line of describeSlowestFiles(results)) console.log(line);
   for (const note of results.flatMap(({ notes }) => notes)) console.log(note);
   if (isFull) console.log(`The same random tests again: FUZZ_SEED=${seed} .ci/run --full`);
   for (const file of results.flatMap(({ repeated }) => repeated)) console.log(`Passed only when repeated: ${file}`);

@@ -19,6 +19,8 @@ export interface FileResult {
   /** Relative to the checkout. */
   readonly path: string;
   readonly passed: number;
+  /** The time for loading the file and for its tests and hooks. */
+  readonly durationMs: number;
   /** The names of the failed tests, and the errors outside of tests. */
   readonly failures: readonly string[];
   /** The folder with the runs of a failed file, if it had any. */
@@ -53,7 +55,9 @@ export default class StageReporter implements Reporter {
   #resultOf(file: TestModule): FileResult {
     const path = file.relativeModuleId;
     const passed = [...file.children.allTests('passed')].length;
-    const result = { path, passed, failures: failuresOf(file), violations: [], brokenRuns: [], hasLeak: hasLeak(file) };
+    const { collectDuration, duration } = file.diagnostic();
+    const durationMs = collectDuration + duration;
+    const result = { path, passed, durationMs, failures: failuresOf(file), violations: [], brokenRuns: [], hasLeak: hasLeak(file) };
     if (result.failures.length === 0) return result;
     const keptRuns = join(dirname(this.#folderList), 'runs', path);
     const runs = this.#foldersOf(file).flatMap((folder) => copyRuns(folder, join(keptRuns, basename(folder))));

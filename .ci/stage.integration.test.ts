@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { makeFolder } from '../test/support/resources.ts';
-import { runStage, type StageResult } from './stage.ts';
+import { describeSlowestFiles, runStage, type StageResult } from './stage.ts';
 
 const repository = fileURLToPath(new URL('..', import.meta.url));
 const folder = makeFolder('faultline-stage-');
@@ -89,6 +89,13 @@ describe('a stage', () => {
     expect(result).toMatchObject({ passed: 4, failed: 5 });
   });
 
+  it('has one time for each file, also for a repeated one', () => {
+    const { times = [] } = result;
+    const paths = Object.keys(files).map((file) => `${file}.test.js`);
+    expect(times.map(({ path }) => path).toSorted()).toEqual(paths.toSorted());
+    for (const { durationMs } of times) expect(durationMs).toBeGreaterThan(0);
+  });
+
   it('keeps the runs of a failed file, also if its repeat passes', () => {
     const kept = readdirSync(at('results/stage/runs/late.real.test.js'), { recursive: true, encoding: 'utf8' });
     expect(kept.filter((path) => path.endsWith('verdict.json'))).toHaveLength(4);
@@ -97,6 +104,20 @@ describe('a stage', () => {
 
   it('removes every temporary folder', () => {
     expect(Object.keys(files).flatMap(foldersOf).filter(existsSync)).toEqual([]);
+  });
+});
+
+describe('the list of the slowest files', () => {
+  it('has the twenty slowest of all stages, with their seconds', () => {
+    const quick = Array.from({ length: 30 }, (_, index) => ({ path: `${index}.test.ts`, stage: 'unit', durationMs: index * 100 }));
+    const slow = [{ path: 'slow.test.ts', stage: 'full', durationMs: 61_240 }];
+    const lines = describeSlowestFiles([{ times: quick }, {}, { times: slow }]);
+    expect(lines.slice(0, 3)).toEqual(['The slowest test files:', '    61.2 s  slow.test.ts (full)', '     2.9 s  29.test.ts (unit)']);
+    expect(lines.slice(20)).toEqual(['     1.1 s  11.test.ts (unit)']);
+  });
+
+  it('is empty if no test has run', () => {
+    expect(describeSlowestFiles([{}])).toEqual([]);
   });
 });
 

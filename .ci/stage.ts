@@ -34,7 +34,17 @@ export interface StageResult {
   readonly notes: readonly string[];
   /** The files that passed only when repeated. */
   readonly repeated: readonly string[];
+  /** Of a repeated file, both attempts count. A script without tests has none. */
+  readonly times?: readonly FileTime[];
 }
+
+interface FileTime {
+  readonly path: string;
+  readonly stage: string;
+  readonly durationMs: number;
+}
+
+const SLOWEST_FILES_MAX = 20;
 
 const reporter = fileURLToPath(new URL('reporter.ts', import.meta.url));
 
@@ -43,6 +53,7 @@ export async function runStage(stage: Stage, options: StageOptions): Promise<Sta
   const { files, otherErrors } = await runScript(stage, options);
   const notes = otherErrors.map((error) => `  failed: ${error}`);
   const repeated: string[] = [];
+  const times: FileTime[] = [];
   let passed = 0;
   let failed = otherErrors.length;
   for (const file of files) {
@@ -51,9 +62,19 @@ export async function runStage(stage: Stage, options: StageOptions): Promise<Sta
     failed += (repeat ?? file).failures.length;
     if (file.failures.length > 0) notes.push(...describeFailure(file, repeat, options.root));
     if (repeat?.failures.length === 0) repeated.push(file.path);
+    times.push({ path: file.path, stage: stage.name, durationMs: file.durationMs + (repeat?.durationMs ?? 0) });
   }
   const seconds = Math.round((performance.now() - startedAtMs) / 1000);
-  return { passed, failed, notes: [`npm run ${stage.script} took ${seconds} s`, ...notes], repeated };
+  return { passed, failed, notes: [`npm run ${stage.script} took ${seconds} s`, ...notes], repeated, times };
+}
+
+/** Lines for the end of the log. A file that ran in two stages is listed for each. */
+export function describeSlowestFiles(results: readonly Pick<StageResult, 'times'>[]): string[] {
+  const all = results.flatMap(({ times = [] }) => times);
+  if (all.length === 0) return [];
+  const slowest = all.toSorted((a, b) => b.durationMs - a.durationMs).slice(0, SLOWEST_FILES_MAX);
+  const rows = slowest.map(({ path, stage, durationMs }) => `${(durationMs / 1000).toFixed(1).padStart(8)} s  ${path} (${stage})`);
+  return ['The slowest test files:', ...rows];
 }
 
 async function runScript(stage: Stage, { root, resultsFolder, output }: StageOptions, ...files: string[]): Promise<TestResults> {
