@@ -11,7 +11,7 @@ it('follows imports and images that do not spell out the name of their file', ()
   const files = {
     'api.js': "require('./lib')",
     'lib/index.js': "require('../db')",
-    'db.ts': "import './pool.js'",
+    'db.ts': Buffer.from("import './pool.js' // in Latin-1: ü", 'latin1'),
     'pool.ts': '',
     'other.js': '',
   };
