@@ -3,6 +3,7 @@ import {
   appendFileSync,
   chmodSync,
   chownSync,
+  fsync,
   lstatSync,
   mkdirSync,
   readdirSync,
@@ -18,6 +19,7 @@ import {
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { FaultlineError, type Ms, type ServiceNodes } from '../../core/index.ts';
 import { loadExeca } from './process.ts';
 
@@ -125,8 +127,10 @@ export async function openDiskImage(folder: string, image: string, fileSystem?: 
   /** The fsync of any directory commits the journal. A failure only leaves changes unsynced. */
   async function commit(): Promise<void> {
     const directory = await open(folder).catch(() => undefined);
-    await directory?.sync().catch(() => {});
-    await directory?.close();
+    if (directory === undefined) return;
+    // Under Yarn's Plug'n'Play, a file handle's own `sync` throws.
+    await promisify(fsync)(directory.fd).catch(() => {});
+    await directory.close();
   }
 
   function close(): Promise<void> {
