@@ -87,13 +87,22 @@ const { output } = await build({
   ],
 });
 
-// `loadExeca` cannot wait for an import, so it requires a bundle that shares no chunk with the others.
-await build({
-  input: fileURLToPath(import.meta.resolve('execa')),
-  platform: 'node',
-  external: isDependency,
-  output: { file: join(dist, 'execa.cjs'), format: 'cjs', comments: { legal: true, annotation: false, jsdoc: false } },
-});
+// These libraries are loaded on first use, by code that cannot wait for an import. So each is a bundle that shares no chunk with the others.
+const requiredLibraries = ['execa', 'string-width'];
+for (const name of requiredLibraries) {
+  const library = await build({
+    input: fileURLToPath(import.meta.resolve(name)),
+    platform: 'node',
+    external: isDependency,
+    output: {
+      file: join(dist, `${name}.cjs`),
+      format: 'cjs',
+      exports: 'named',
+      comments: { legal: true, annotation: false, jsdoc: false },
+    },
+  });
+  output.push(...library.output);
+}
 
 // Files that `tsc` does not copy: programs in other languages, and the templates of `faultline init`.
 const copied = [
@@ -145,7 +154,7 @@ shipOnly(dist, {
     // The simulator loads this file in place of a module if a YAML file describes the system.
     'src/core/time.js',
     'chunks',
-    'execa.cjs',
+    ...requiredLibraries.map((name) => `${name}.cjs`),
     'licences.txt',
     'code-hash.txt',
   ],

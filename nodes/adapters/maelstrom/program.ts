@@ -1,6 +1,7 @@
 /** Finds out how to start the user's program, and explains why it cannot be started. */
-import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from 'node:fs';
-import { basename, delimiter, extname, join, resolve } from 'node:path';
+import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
+import { basename, extname, resolve } from 'node:path';
+import which from 'which';
 import { badInput, type LaunchCommand, orUndefined } from '../../../src/core/index.ts';
 
 /** What runtimes need to find their libraries. Maelstrom's nodes inherit all variables; Faultline's get few by default. */
@@ -24,8 +25,8 @@ export function buildLaunchCommand(binary: string, args: readonly string[], data
 
 function findProgram(binary: string): string {
   if (binary === '') throw badInput('bad-program', 'expected the program of a node: give it with --binary, or as `binary` in `config`');
-  const file = existsSync(binary) ? resolve(binary) : inPath(binary);
-  if (file === undefined) {
+  const file = existsSync(binary) ? resolve(binary) : which.sync(binary, { nothrow: true });
+  if (file === null) {
     const hint = /\s/.test(binary) ? 'Give arguments apart from the program.' : 'Check the path, or build the program first.';
     return refuse(binary, `does not exist (${resolve(binary)}). ${hint}`);
   }
@@ -52,10 +53,10 @@ function readShebangCommand(binary: string, file: string): string[] {
   const [interpreter = ''] = command;
   // Options and variables of `env` come before the interpreter.
   if (/^-|=/.test(interpreter)) return [];
-  if (interpreter.includes('/') ? isExecutable(interpreter) : inPath(interpreter) !== undefined) return command;
+  if (isExecutable(interpreter)) return command;
   const name = basename(interpreter);
   if (name === 'node') return [process.execPath, ...command.slice(1)];
-  const other = [name, `${name}3`].find((each) => inPath(each) !== undefined);
+  const other = [name, `${name}3`].find(isExecutable);
   const change = other === undefined ? 'change the first line' : `make this the first line: #!/usr/bin/env ${other}`;
   return refuse(binary, `needs "${interpreter}", which does not exist. Install it, or ${change}`);
 }
@@ -71,18 +72,9 @@ function readFileHead(file: string): string {
   }
 }
 
-function inPath(name: string): string | undefined {
-  const folders = name.includes('/') ? [] : (process.env['PATH'] ?? '').split(delimiter);
-  return folders.map((folder) => join(folder, name)).find(isExecutable);
-}
-
-function isExecutable(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return statSync(file).isFile();
-  } catch {
-    return false;
-  }
+/** `command` is a path, or a name that is searched in PATH. */
+function isExecutable(command: string): boolean {
+  return which.sync(command, { nothrow: true }) !== null;
 }
 
 function refuse(binary: string, why: string): never {

@@ -1,6 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
+import which from 'which';
 import { type DirectedPlan, FaultlineError, type NodeLaunch, type RunningCluster, type System } from '../../../src/core/index.ts';
 import { type Configured, defineSystem, type SqlDatabaseOptions, sqlDatabase } from '../../../src/system/index.ts';
 import { asService } from './driver.ts';
@@ -139,11 +140,11 @@ export function mariadbArguments({ ports, dataFolder, config, args }: Configured
 
 /** Distributions install the server in a folder that only root has in its PATH. */
 export function findMariadbProgram({ binary }: MariadbConfig): string {
-  const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/usr/libexec'];
-  const found = (binary.includes('/') ? [binary] : folders.map((folder) => join(folder, binary))).find(existsSync);
-  if (found !== undefined) return found;
+  const folders = [process.env['PATH'] ?? '', '/usr/sbin', '/usr/libexec'];
+  const found = which.sync(binary, { path: folders.join(delimiter), nothrow: true });
+  if (found !== null) return found;
   throw new FaultlineError(
     'node-not-spawned',
-    `Expected the program "${binary}", but it is not installed. On Debian: apt-get install mariadb-server. Or give its path with --binary.`,
+    `Expected the program "${binary}", but it is not installed, or not executable. On Debian: apt-get install mariadb-server. Or give its path with --binary.`,
   );
 }

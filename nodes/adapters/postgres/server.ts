@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import which from 'which';
 import {
   FaultlineError,
   type LaunchCommand,
@@ -128,16 +129,12 @@ function connectionString(node: NodeId, addresses: readonly string[]): string {
 
 /** The path of `postgres`, or of a tool beside it. Debian and Red Hat keep them outside PATH, in a folder for each major version. */
 export function findPostgresProgram({ binary }: PostgresConfig, tool: string): string {
-  const folders = [
-    ...(process.env['PATH'] ?? '').split(delimiter),
-    ...versionFolders('/usr/lib/postgresql', ''),
-    ...versionFolders('/usr', 'pgsql-'),
-  ];
-  const found = (binary.includes('/') ? [binary] : folders.map((folder) => join(folder, binary))).find(existsSync);
-  if (found === undefined)
+  const folders = [process.env['PATH'] ?? '', ...versionFolders('/usr/lib/postgresql', ''), ...versionFolders('/usr', 'pgsql-')];
+  const found = which.sync(binary, { path: folders.join(delimiter), nothrow: true });
+  if (found === null)
     throw new FaultlineError(
       'node-not-spawned',
-      `Expected the program "${binary}", but it is not installed. On Debian: apt-get install postgresql. Or give its path with --binary.`,
+      `Expected the program "${binary}", but it is not installed, or not executable. On Debian: apt-get install postgresql. Or give its path with --binary.`,
     );
   return tool === 'postgres' ? found : join(dirname(realpathSync(found)), tool);
 }

@@ -15,7 +15,7 @@ import {
   type Workload,
 } from '../../core/index.ts';
 import { scenarioGroups } from '../../nemesis/index.ts';
-import { groupBy, quote } from '../../report/index.ts';
+import { groupBy, quote, wrapText } from '../../report/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, checkersFor, defaultSystemName, openSystems, workloadsFor } from '../../run/index.ts';
 import { listRuns } from '../../store/index.ts';
 import { listShippedSuites } from '../../suite/index.ts';
@@ -142,8 +142,8 @@ function formatItems(items: ReturnType<typeof lookUp>, json: boolean): string {
   return items
     .map(({ list, item: { name, description, more } }) => {
       const width = Math.max(...more.map(([heading]) => heading.length));
-      const rest = more.map(([heading, text]) => `  ${heading.padEnd(width)}  ${wrapText(text, TEXT_WIDTH - width - 4, width + 4)}`);
-      return [`${name} (${list})`, `  ${wrapText(description, TEXT_WIDTH - 2, 2)}`, '', ...rest].join('\n');
+      const rest = more.map(([heading, text]) => wrapText(`  ${heading.padEnd(width)}  ${text}`, TEXT_WIDTH, width + 4));
+      return [`${name} (${list})`, wrapText(`  ${description}`, TEXT_WIDTH, 2), '', ...rest].join('\n');
     })
     .join('\n\n');
 }
@@ -285,15 +285,4 @@ function checkerItem({ name, description, about, rules = {} }: Checker): Catalog
     more: [...sectionsOf(about), ...Object.entries(rules).map(([rule, { holds }]) => [rule, holds] as const)],
     rules: Object.keys(rules),
   };
-}
-
-/** Wraps the text at `width` columns if its words allow it. Every line except the first is indented by `indent` blanks. */
-export function wrapText(text: string, width: number, indent: number): string {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(word);
-  }
-  return lines.join(`\n${' '.repeat(indent)}`);
 }

@@ -1,26 +1,22 @@
 /** Finds programs as a shell does. */
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter } from 'node:path';
+import which from 'which';
 
 /** The PATH of an ordinary user often lacks the folders of `ip` and `nft`. */
 export const systemFolders: readonly string[] = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
 
 /** The path of a program that is named without a folder. */
 export function findProgram(name: string): string | undefined {
-  const folders = name.includes('/') ? [] : (process.env['PATH'] ?? '').split(delimiter);
-  return folders.map((folder) => join(folder, name)).find(isProgram);
+  if (name.includes('/')) return undefined;
+  return which.sync(name, { nothrow: true }) ?? undefined;
 }
 
 /** Like `findProgram`, for a tool of the operating system. */
 export function findSystemProgram(name: string): string | undefined {
-  return findProgram(name) ?? systemFolders.map((folder) => join(folder, name)).find((file) => existsSync(file));
+  return findProgram(name) ?? which.sync(name, { path: systemFolders.join(delimiter), nothrow: true }) ?? undefined;
 }
 
+/** `file` is a path with a folder. */
 export function isProgram(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return statSync(file).isFile();
-  } catch {
-    return false;
-  }
+  return which.sync(file, { nothrow: true }) !== null;
 }

@@ -34,6 +34,20 @@ it('gives a wide character two columns', () => {
   expect(countRows('値'.repeat(51), 100)).toBe(2);
 });
 
+it.each([
+  ['a letter with a combining accent', 'e\u0301', 1],
+  ['a half-width katakana', 'ｱ', 1],
+  ['an emoji of several code points', '👩‍👩‍👧', 2],
+])('counts the columns of %s', (_, character, columns) => {
+  expect(countRows(character.repeat(20 / columns), 20)).toBe(1);
+  expect(countRows(`${character.repeat(20 / columns)}x`, 20)).toBe(2);
+});
+
+it('continues at a given column, and breaks no word', () => {
+  expect(wrapText('one two three', 8, 3)).toBe('one two\n   three');
+  expect(wrapText('longer-than-that and', 6, 0)).toBe('longer-than-that\nand');
+});
+
 it('cuts a line after a word, and ends its colour', () => {
   expect(cutLine('one two three four five six seven eight nine ten', 1, 40)).toBe('one two three four five six seven eight…');
   expect(cutLine(`\u001b[31m${'x'.repeat(90)}\u001b[39m`, 1, 40)).toMatch(/x{30}….\[0m$/);

@@ -1,22 +1,24 @@
 /** Lines as the rows of a terminal: how many they take, and where they break. Colour codes take no columns. */
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { stripVTControlCharacters } from 'node:util';
+import { packageUrl } from '../../core/index.ts';
 
 const LABEL_COLUMNS = 14;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes begin with one.
-const colorCodes = /\u001b\[\d+m/g;
-// biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes begin with one.
 const codesAndCharacters = /\u001b\[\d+m|./gsu;
-/** Characters that may take two columns. A few narrow ones among them only make a line break early. */
-const wideCharacters = /[\u1100-\u115f\u2e80-\u{10ffff}]|\p{Emoji_Presentation}/gu;
+/** The runs are bounded, because the time that `string-width` takes grows faster than their length. */
+const runsBeyondAscii = /[^ -~]{1,256}/gu;
 /** A time stays with its unit. */
 const words = / *[^ ]+(?:(?<=\d) m?s\b[^ ]*)?/g;
 /** A terminal breaks these lines itself, so that they can be copied whole: commands, and entries of `known`. */
 const toBeCopied = /^ +(?:[a-z ]{12})?(?:npx faultline |\{ checker: )/;
 
-/** Breaks the lines of a text between words. */
-export function wrapText(text: string, width: number): string {
+/** Breaks the lines of a text between words. Further rows of a line begin at the column `hangingIndent`, or below the line's text. */
+export function wrapText(text: string, width: number, hangingIndent?: number): string {
   return text
     .split('\n')
-    .flatMap((line) => wrapLine(line, width))
+    .flatMap((line) => wrapLine(line, width, hangingIndent))
     .join('\n');
 }
 
@@ -45,11 +47,11 @@ export function cutLine(line: string, rowCount: number, width: number): string {
   return cutAt(lastSpace > 0 && fitting - lastSpace < width / 4 ? lastSpace : fitting);
 }
 
-function wrapLine(withTabs: string, width: number): string[] {
+function wrapLine(withTabs: string, width: number, hangingIndent?: number): string[] {
   const line = withTabs.replaceAll('\t', '  ');
-  const plain = line.replace(colorCodes, '');
+  const plain = stripVTControlCharacters(line);
   if (widthOf(plain) <= width || toBeCopied.test(plain)) return [line];
-  const indent = ' '.repeat(Math.min(hangingIndentOf(plain), Math.floor(width / 2)));
+  const indent = ' '.repeat(Math.min(hangingIndent ?? hangingIndentOf(plain), Math.floor(width / 2)));
   const rows: string[] = [];
   let row = '';
   for (const word of line.match(words) ?? []) {
@@ -71,10 +73,21 @@ function hangingIndentOf(plain: string): number {
 function rowsOfUnbroken(row: string, width: number): number {
   const columns = widthOf(row);
   if (columns <= width) return 1;
-  return Math.ceil(columns / (row.search(wideCharacters) === -1 ? width : width - 1));
+  const hasWideCharacter = [...new Set(row)].some((character) => widthOf(character) === 2);
+  return Math.ceil(columns / (hasWideCharacter ? width - 1 : width));
 }
 
 function widthOf(text: string): number {
-  const plain = text.replace(colorCodes, '');
-  return plain.replace(wideCharacters, '  ').length;
+  const plain = stripVTControlCharacters(text);
+  let width = plain.length;
+  for (const [run] of plain.matchAll(runsBeyondAscii)) width += stringWidth(run) - run.length;
+  return width;
+}
+
+let library: typeof import('string-width') | undefined;
+
+/** The library loads Unicode data, which would delay the start of every command. Text in ASCII does not need it. */
+function stringWidth(text: string): number {
+  library ??= createRequire(import.meta.url)(fileURLToPath(packageUrl('dist/string-width.cjs'))) as typeof import('string-width');
+  return library.default(text);
 }

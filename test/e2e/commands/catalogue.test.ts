@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { catalogue, lookUp, wrapText } from '../../../src/cli/commands/list.ts';
+import { catalogue, lookUp } from '../../../src/cli/commands/list.ts';
 import { runCli } from '../support/cli.ts';
 
 it('every item has details, and can be looked up by its name and its rules', () => {
@@ -20,9 +20,4 @@ it('`list NAME` prints the details of an item, and refuses an unknown name', asy
   const refused = await runCli('.', 'list', 'stale-reed');
   expect(refused.code).toBe(254);
   expect(refused.stderr).toContain('got "stale-reed"');
-});
-
-it('wraps text only between words', () => {
-  expect(wrapText('one two three', 7, 2)).toBe('one two\n  three');
-  expect(wrapText('longer-than-that and', 6, 0)).toBe('longer-than-that\nand');
 });
