@@ -13,7 +13,9 @@ import { availableParallelism } from 'node:os';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-// Node reads these certificates at every start, which takes twice as long as the rest of the start. No test leaves the machine.
+// Node reads these certificates at every start, which takes twice as long as the rest of the start. Only the test of the
+// package managers leaves the machine, and it passes them on.
+process.env['FAULTLINE_TEST_CA_CERTS'] ??= process.env['NODE_EXTRA_CA_CERTS'] ?? '';
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
 const cores = availableParallelism();

@@ -7,7 +7,7 @@ import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { optimizeLater } from '../support/cli.ts';
-import { makeInstalledProject, repository } from '../support/own-project.ts';
+import { makeInstalledProject, repository, shortenOwnSuite } from '../support/own-project.ts';
 import { save, stepsOf } from './support/pages.ts';
 
 const folder = makeInstalledProject();
@@ -102,21 +102,13 @@ describe('the README, the page on suites, and the other commands', () => {
 
   // In the order of the pages, because most commands use the results of earlier ones.
   it.each(commands)('%s', async (command) => {
-    if (command.endsWith(' run faultline/suite.yaml')) shorten(join(project, 'faultline', 'suite.yaml'));
+    if (command.endsWith(' run faultline/suite.yaml')) shortenOwnSuite(join(project, 'faultline', 'suite.yaml'));
     if (command.includes(' counter.py '))
       cpSync(join(project, 'node_modules/faultline/docs/examples/crash/counter.py'), join(project, 'counter.py'));
     const { code, output } = await enter(command, { npx: command === commands[0] });
     expect(code, output).toBe(expectedCode(command));
   });
 });
-
-/** Makes the suite of `init --own` faster: each entry runs once, for three seconds. */
-function shorten(file: string): void {
-  const text = readFileSync(file, 'utf8');
-  expect(text).toContain('seeds: 1..3\n');
-  expect(text).toContain('timeLimit: 6s\n');
-  writeFileSync(file, text.replace('seeds: 1..3\n', 'seeds: 1\n    timeLimit: 3s\n').replace('timeLimit: 6s\n', 'timeLimit: 3s\n'));
-}
 
 function expectedCode(command: string): number {
   return command.includes('--bug') || command.includes('plan.json') ? 1 : 0;

@@ -1,8 +1,9 @@
 /** User projects for tests: folders in which only this package is installed. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { expect } from 'vitest';
 import { makeFolder } from './cli.ts';
 
 export const repository: string = fileURLToPath(new URL('../../../', import.meta.url));
@@ -39,6 +40,14 @@ export function makeInstalledProject(): ReturnType<typeof makeFolder> & { readon
   for (const name of Object.keys(dependencies)) link(join(repository, 'node_modules', name), join(modules, name));
   for (const [name, file] of Object.entries(bin)) link(join(installed, file), join(modules, '.bin', name));
   return { ...folder, packed };
+}
+
+/** Makes the suite of `init --own` faster: each entry runs once, for three seconds. */
+export function shortenOwnSuite(file: string): void {
+  const text = readFileSync(file, 'utf8');
+  expect(text).toContain('seeds: 1..3\n');
+  expect(text).toContain('timeLimit: 6s\n');
+  writeFileSync(file, text.replace('seeds: 1..3\n', 'seeds: 1\n    timeLimit: 3s\n').replace('timeLimit: 6s\n', 'timeLimit: 3s\n'));
 }
 
 function link(target: string, path: string): void {
