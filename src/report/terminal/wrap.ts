@@ -2,9 +2,10 @@
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { packageUrl } from '../../core/index.ts';
+import { getOrInsert, packageUrl } from '../../core/index.ts';
 
 const LABEL_COLUMNS = 14;
+const MEASURED_RUNS_MAX = 10_000;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: colour codes begin with one.
 const codesAndCharacters = /\u001b\[\d+m|./gsu;
 /** The runs are bounded, because the time that `string-width` takes grows faster than their length. */
@@ -80,8 +81,16 @@ function rowsOfUnbroken(row: string, width: number): number {
 function widthOf(text: string): number {
   const plain = stripVTControlCharacters(text);
   let width = plain.length;
-  for (const [run] of plain.matchAll(runsBeyondAscii)) width += stringWidth(run) - run.length;
+  for (const [run] of plain.matchAll(runsBeyondAscii)) width += widthOfRun(run) - run.length;
   return width;
+}
+
+const measuredRuns = new Map<string, number>();
+
+/** Cutting a line measures each of its runs hundreds of times, and the library is slow, so the widths are remembered. */
+function widthOfRun(run: string): number {
+  if (measuredRuns.size >= MEASURED_RUNS_MAX) measuredRuns.clear();
+  return getOrInsert(measuredRuns, run, () => stringWidth(run));
 }
 
 let library: typeof import('string-width') | undefined;
