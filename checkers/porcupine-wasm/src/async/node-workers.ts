@@ -7,10 +7,17 @@ import type { Share, Workers } from './check-async.ts';
 
 /** The compiled program of a thread, even if this file runs from source. Undefined in a bundle that does not contain the package. */
 function program(): string | undefined {
+  // Within Faultline, the package is a folder that Yarn does not know by name. Within a bundle, only its name leads to it.
+  const manifest = tryResolve('#porcupine-wasm-manifest') ?? tryResolve('porcupine-wasm/package.json');
+  return manifest === undefined ? undefined : join(dirname(manifest), 'dist', 'async', 'worker.js');
+}
+
+function tryResolve(specifier: string): string | undefined {
   try {
-    return join(dirname(createRequire(import.meta.url).resolve('porcupine-wasm/package.json')), 'dist', 'async', 'worker.js');
+    return createRequire(import.meta.url).resolve(specifier);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'MODULE_NOT_FOUND') return undefined;
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'MODULE_NOT_FOUND' || code === 'ERR_PACKAGE_IMPORT_NOT_DEFINED') return undefined;
     throw error;
   }
 }
