@@ -37,7 +37,6 @@ const entries = [
   'src/api/index',
   'src/system/index',
   'src/system/node-main',
-  'src/porcupine-wasm',
   'checkers/transactions/library',
 ];
 
@@ -59,6 +58,12 @@ const { output } = await build({
     banner: "const distUrl = import.meta.url.slice(0, import.meta.url.lastIndexOf('/dist/') + 6);",
   },
   plugins: [
+    {
+      name: 'checker-by-path',
+      // The checker is packed in its own folder, where it finds its worker and its CSV parser. No user has it under its name.
+      resolveId: (specifier) =>
+        specifier.startsWith('porcupine-wasm') ? { id: fileURLToPath(import.meta.resolve(specifier)), external: 'relative' } : undefined,
+    },
     {
       name: 'lazy-systems',
       // The list imports every system. In the bundles it has only their names, and loads a system when a command uses it.
@@ -82,13 +87,22 @@ const { output } = await build({
   ],
 });
 
-// `loadExeca` cannot wait for an import, so it requires a bundle that shares no chunk with the others.
-await build({
-  input: fileURLToPath(import.meta.resolve('execa')),
-  platform: 'node',
-  external: isDependency,
-  output: { file: join(dist, 'execa.cjs'), format: 'cjs', comments: { legal: true, annotation: false, jsdoc: false } },
-});
+// These libraries are loaded on first use, by code that cannot wait for an import. So each is a bundle that shares no chunk with the others.
+const requiredLibraries = ['execa', 'string-width'];
+for (const name of requiredLibraries) {
+  const library = await build({
+    input: fileURLToPath(import.meta.resolve(name)),
+    platform: 'node',
+    external: isDependency,
+    output: {
+      file: join(dist, `${name}.cjs`),
+      format: 'cjs',
+      exports: 'named',
+      comments: { legal: true, annotation: false, jsdoc: false },
+    },
+  });
+  output.push(...library.output);
+}
 
 // Files that `tsc` does not copy: programs in other languages, and the templates of `faultline init`.
 const copied = [
@@ -106,15 +120,6 @@ const copied = [
   'src/crash/system-calls.pl',
 ];
 for (const path of copied) cpSync(join(dist, '..', path), join(dist, path), { recursive: true });
-
-// Users' scripts and modules load the examples from the folders in which earlier versions have them. Git ignores these copies.
-for (const name of ['application', 'crash', 'maelstrom', 'own-raft', 'own-system']) {
-  const sources = ['docs/examples', 'src/cli/commands/init/templates'].map((folder) => join(dist, '..', folder, name));
-  for (const source of sources.filter(existsSync)) cpSync(source, join(dist, '../docs', name), { recursive: true });
-}
-const isScript = (path) => !path.endsWith('.md');
-for (const folder of ['docs/findings', 'docs/examples/findings'])
-  cpSync(join(dist, '../findings'), join(dist, '..', folder), { recursive: true, filter: isScript });
 
 // The bundles contain code of npm packages, whose licences must be distributed with it: dist/licences.txt.
 const packages = new Set(
@@ -149,9 +154,9 @@ shipOnly(dist, {
     // The simulator loads this file in place of a module if a YAML file describes the system.
     'src/core/time.js',
     'chunks',
-    'execa.cjs',
+    ...requiredLibraries.map((name) => `${name}.cjs`),
     'licences.txt',
     'code-hash.txt',
   ],
-  types: Object.values(manifest.exports).flatMap(({ types }) => (types === undefined ? [] : [relative('dist', types)])),
+  types: Object.values(manifest.exports).flatMap(({ types }) => (types?.startsWith('./dist/') ? [relative('dist', types)] : [])),
 });

@@ -1,8 +1,9 @@
 /** User projects for tests: folders in which only this package is installed. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { expect } from 'vitest';
 import { makeFolder } from './cli.ts';
 
 export const repository: string = fileURLToPath(new URL('../../../', import.meta.url));
@@ -22,7 +23,7 @@ export interface Packed {
 }
 
 /**
- * A project as it is after `npm i ./faultline-<version>.tgz`: the files of the package with its bundled dependencies, the other declared
+ * A project as it is after `npm i ./faultline-<version>.tgz`: the files of the package, the declared
  * dependencies beside it, and the program's link in `.bin`. Nothing is downloaded: the dependencies are those of this checkout.
  */
 export function makeInstalledProject(): ReturnType<typeof makeFolder> & { readonly packed: Packed } {
@@ -32,15 +33,21 @@ export function makeInstalledProject(): ReturnType<typeof makeFolder> & { readon
   mkdirSync(installed, { recursive: true });
   const packed = pack(folder.path);
   execFileSync('tar', ['-xzf', join(folder.path, packed.filename), '-C', installed, '--strip-components=1']);
-  const { bin, dependencies, bundleDependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as {
+  const { bin, dependencies } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as {
     readonly bin: Readonly<Record<string, string>>;
     readonly dependencies: Readonly<Record<string, string>>;
-    readonly bundleDependencies: readonly string[];
   };
-  for (const name of Object.keys(dependencies).filter((each) => !bundleDependencies.includes(each)))
-    link(join(repository, 'node_modules', name), join(modules, name));
+  for (const name of Object.keys(dependencies)) link(join(repository, 'node_modules', name), join(modules, name));
   for (const [name, file] of Object.entries(bin)) link(join(installed, file), join(modules, '.bin', name));
   return { ...folder, packed };
+}
+
+/** Makes the suite of `init --own` faster: each entry runs once, for three seconds. */
+export function shortenOwnSuite(file: string): void {
+  const text = readFileSync(file, 'utf8');
+  expect(text).toContain('seeds: 1..3\n');
+  expect(text).toContain('timeLimit: 6s\n');
+  writeFileSync(file, text.replace('seeds: 1..3\n', 'seeds: 1\n    timeLimit: 3s\n').replace('timeLimit: 6s\n', 'timeLimit: 3s\n'));
 }
 
 function link(target: string, path: string): void {
@@ -48,7 +55,7 @@ function link(target: string, path: string): void {
   symlinkSync(target, path);
 }
 
-function pack(destination: string): Packed {
+export function pack(destination: string): Packed {
   const text = execFileSync('npm', ['pack', '--json', '--ignore-scripts', '--pack-destination', destination], {
     cwd: repository,
     encoding: 'utf8',
