@@ -69,7 +69,7 @@ export interface Plan {
 export type DynamicFaultsPlan = RoundsPlan | SequencePlan;
 
 /** The run has the scenarios of its agenda, in the order of its profile. */
-export interface RoundsPlan extends FaultChoice {
+interface RoundsPlan extends FaultChoice {
   readonly kind: 'rounds';
   /** Only for a system with services whose suite sets it: the average time from the start of one fault to that of the next. */
   readonly intervalMs?: Ms;

@@ -10,7 +10,7 @@ import {
   toldCampaign,
 } from '../../campaign/index.ts';
 import { defined, type RunName, type RunSummary } from '../../core/index.ts';
-import { type CampaignDocument } from '../../report/index.ts';
+import type { CampaignDocument } from '../../report/index.ts';
 import { campaignPageOf, freeCampaignPage, runFiles } from '../../store/index.ts';
 import { type CampaignTexts, emitCampaign, openBrowser, type Reporter } from './reporters.ts';
 

@@ -2,20 +2,20 @@
  * The part of the load that scenarios see and steer. Chance alone rarely deletes a key while a node is away, or repeats a call across a
  * restart, and the next write to the key would hide the result.
  */
-import {
-  type AttemptQuery,
-  type ClientRequest,
-  type ClientsView,
-  type Clock,
-  type Completion,
-  type Ms,
-  type NodeId,
-  type Operation,
-  type OperationKind,
-  type Plan,
-  type ResolvedSystem,
-  type Workload,
-  type WorkloadPlan,
+import type {
+  AttemptQuery,
+  ClientRequest,
+  ClientsView,
+  Clock,
+  Completion,
+  Ms,
+  NodeId,
+  Operation,
+  OperationKind,
+  Plan,
+  ResolvedSystem,
+  Workload,
+  WorkloadPlan,
 } from '../../core/index.ts';
 import { assignClientRole, type ClientRole } from './roles.ts';
 import { clientRulesOf } from './service-clients.ts';

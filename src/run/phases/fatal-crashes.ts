@@ -3,7 +3,7 @@
  * until the heal. So the run cannot pass, whatever it skips.
  */
 import type { Cluster } from '../../cluster/index.ts';
-import { type NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../core/index.ts';
 import type { Crash } from '../checks/crash-check.ts';
 
 export class FatalCrashes {

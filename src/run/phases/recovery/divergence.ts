@@ -39,7 +39,7 @@ function failsRun(run: Run, result: LivenessEvidence, rule: string): boolean {
 
 /** A write may repair what the final reads would have shown. So it is tried only if the run has failed anyway. */
 function* examine(run: Run, nodes: readonly NodeId[], bodies: StatusResponses, hasFailed: boolean): Task<Divergence> {
-  const { plan, convergenceWrites: writes } = run;
+  const { convergenceWrites: writes } = run;
   const stuck = run.watch.stuckNodes.first(nodes, run.nemesis.reports());
   const mayWrite = writes.arePossible && !writes.areDeclared;
   const allAnswer = nodes.every((node) => bodies.get(node) !== undefined);
