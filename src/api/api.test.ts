@@ -41,7 +41,7 @@ describe('run and simulate', () => {
 
   it('accept every option of `faultline run` except reporter, verbose, open and keepRunning', () => {
     expectTypeOf<Exclude<keyof RunFlags, keyof RunOptions>>().toEqualTypeOf<'reporter' | 'verbose' | 'open' | 'keepRunning'>();
-    expectTypeOf<Exclude<keyof RunOptions, keyof RunFlags>>().toEqualTypeOf<'suite' | 'signal' | 'seeds' | 'edition'>();
+    expectTypeOf<Exclude<keyof RunOptions, keyof RunFlags>>().toEqualTypeOf<'suite' | 'signal' | 'seeds'>();
   });
 });
 

@@ -3,12 +3,12 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { didYouMean, orUndefined, type Systems } from '../core/index.ts';
-import { type Path, reservedNames, show } from '../suite/index.ts';
+import { type Path, reservedNames, show, warnOnce } from '../suite/index.ts';
 import type { ApplicationDefinition, ServiceDefinition, Words } from '../system/index.ts';
 import { hasPort, neededPlaceholders, nodePlaceholders, probePlaceholders } from './addresses.ts';
 import { CallCheck } from './check-calls.ts';
 import { driverOf } from './database.ts';
-import { type ApplicationProblem, warnOnce } from './source.ts';
+import { type ApplicationProblem } from './source.ts';
 import { settingsLike } from './spellings.ts';
 import { namesIn, shellSyntaxIn, splitCommandWords } from './templates.ts';
 

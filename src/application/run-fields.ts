@@ -1,8 +1,10 @@
 /** The fields of a description that apply to the whole run. A module may write them at its top level, or in a service. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { warnOnce } from '../suite/index.ts';
 import type { ApplicationDefinition } from '../system/index.ts';
 import { fields } from '../system/resolve.ts';
-import { type ApplicationSource, warnOnce } from './source.ts';
+import { type ApplicationSource } from './source.ts';
 
 /** Refuses two different values for one field. Unknown keys stay in the result, so that the check of the fields refuses them. */
 export function runFieldsOf(definition: ApplicationDefinition, from: string, refuse: ApplicationSource['refuse']): object {

@@ -89,7 +89,7 @@ describe('the spelling of a value', () => {
   });
 
   it.each(['no', '"false"', 'Off'])('a setting may be %s', async (spelling) => {
-    const system = await load(changed('fsync: false', `fsync: ${spelling}, binary: '${write('postgres', '')}'`));
+    const system = await load(changed('fsync: false', `fsync: ${spelling}, binary: '${process.execPath}'`));
     const launch = {
       node: 'db-1',
       dataFolder: join(folder, 'data'),

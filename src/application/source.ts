@@ -11,6 +11,7 @@ import {
   readInputFile,
   SUITE_DEPTH_MAX,
   throwProblems,
+  warnOnce,
 } from '../suite/index.ts';
 import type { ApplicationDefinition } from '../system/index.ts';
 import { fields } from '../system/resolve.ts';
@@ -92,14 +93,6 @@ export function placeOfText(part: string, text: string, start: SourceLocation): 
 /** The same for the export of a module, which may have functions, and all fields of a system. */
 export function exportedApplication(value: unknown, file: string): ApplicationSource {
   return withForm({ value, refuse: (found) => throwProblems(placeProblems(found, 'system', () => ({ file }))) }, true);
-}
-
-/** Prints a warning about a description. The processes that this one starts read it again, so a variable tells them what is printed. */
-export function warnOnce(warning: string): void {
-  const printed = process.env['FAULTLINE_WARNED'] ?? '';
-  if (printed.includes(warning)) return;
-  process.env['FAULTLINE_WARNED'] = `${printed}${warning}\n`;
-  process.stderr.write(`faultline: ${warning}\n`);
 }
 
 /** A Compose file also has `services`, but nothing that says what clients do. */

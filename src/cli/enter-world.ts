@@ -4,7 +4,6 @@ import { canUseNamespaces, commandInNamespaces, isInNamespaces, namespacesUnavai
 import { type WorldName, worldNamed } from '../core/index.ts';
 import { fetchingFor } from '../images/index.ts';
 import { standInFor } from './start-again.ts';
-import { seenWarnings } from './warnings.ts';
 
 /** Returns only if this process can run these worlds itself. Call it before the command prints or writes anything. */
 export async function enterWorld(...worlds: readonly (WorldName | undefined)[]): Promise<void> {
@@ -14,7 +13,7 @@ export async function enterWorld(...worlds: readonly (WorldName | undefined)[]):
   const { file, args } = commandInNamespaces([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
   // The `ipc` channel closes when this process ends, for whatever reason; the command then ends cleanly.
   const child = fetchingFor((variables) =>
-    spawn(file, args, { stdio: ['inherit', 'inherit', 'inherit', 'ipc'], env: { ...process.env, ...variables, ...seenWarnings() } }),
+    spawn(file, args, { stdio: ['inherit', 'inherit', 'inherit', 'ipc'], env: { ...process.env, ...variables } }),
   );
   await standInFor(child);
 }

@@ -102,7 +102,7 @@ describe('a step', () => {
     ],
     ['some of the messages', { id: 'a', when, kind: 'drop', ...link, probability: 0.5 }, ['kind'], '`framed: true`'],
     ['messages by type', { id: 'a', when, kind: 'delay', ...link, latencyMs: 5, match: { type: 'append' } }, ['kind'], '`framed: true`'],
-    ['a power cut', { id: 'a', when, kind: 'power-cut', target: 'one' }, ['kind'], 'need --world namespaces or root'],
+    ['a power cut', { id: 'a', when, kind: 'power-cut', target: 'one' }, ['kind'], 'need FUSE disks or root'],
     ['a clock', { id: 'a', when, kind: 'clock', target: 'one', offsetMs: 5 }, ['kind'], 'no compiler'],
     ['damaged requests', { id: 'a', when, kind: 'corrupt', from: 'clients', to: 'nodes' }, ['kind'], 'HTTP/1 has no checksum'],
     [

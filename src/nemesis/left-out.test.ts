@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Agenda, AgendaItem } from '../core/index.ts';
-import { fullSpeed } from '../scenarios/index.ts';
+import { fullSpeed, registry } from '../scenarios/index.ts';
 import { lackingFaultRemarks, leftOutGoals, leftOutResults } from './left-out.ts';
 import { link, ScriptedRun, service } from './test-support/scripted-run.ts';
 
@@ -8,8 +8,9 @@ const db = service('db');
 const api = service('api', 1, { needs: ['db'], takesClients: true });
 
 function application(setting: { services: ReturnType<typeof service>[]; system?: object }) {
+  const others = registry.filter(({ scenario }) => scenario.name !== 'repeated-stalls');
   const items: AgendaItem[] = [
-    { scenario: 'dependency-down', state: 'selected' },
+    ...others.map(({ scenario }): AgendaItem => ({ scenario: scenario.name, state: 'selected' })),
     { scenario: 'repeated-stalls', state: 'left-out', reasons: ['named-faults'] },
   ];
   const agenda: Agenda = { profile: 'services', groups: ['application', 'coverage'], checksRecovery: true, hasDefaultFaults: false, items };
@@ -36,6 +37,7 @@ it.each([
 
 it('says which fault a scenario has lacked, once it has run', () => {
   const lacks = [{ fault: 'slow-disk', why: 'there is no strace' }];
+  const others = registry.filter(({ scenario }) => scenario.name !== 'repeated-stalls');
   const items: AgendaItem[] = [{ scenario: fullSpeed.name, state: 'selected', faults: [], lacks }];
   const agenda: Agenda = { profile: 'alone', groups: ['coverage'], checksRecovery: true, hasDefaultFaults: true, items };
   const only = { name: fullSpeed.name, isRequired: true };

@@ -25,6 +25,7 @@ export {
   SUITE_DEPTH_MAX,
   show,
   throwProblems,
+  warnOnce,
   type YamlDialect,
 } from './problems.ts';
 export { findSuite, isShippedSuite, listShippedSuites, shippedSuite } from './shipped-suites.ts';

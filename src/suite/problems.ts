@@ -217,3 +217,11 @@ function findYamlPair(document: Document, source: unknown, name: string | number
   const own = (wanted: string): Pair | undefined => node.items.find(({ key }) => isScalar(key) && String(key.value) === wanted);
   return own(String(name)) ?? findYamlPair(document, own('<<')?.value, name, seen);
 }
+
+/** Prints a warning about a user's input. The processes that this one starts read that again, so a variable tells them what is printed. */
+export function warnOnce(warning: string): void {
+  const printed = process.env['FAULTLINE_WARNED'] ?? '';
+  if (printed.includes(warning)) return;
+  process.env['FAULTLINE_WARNED'] = `${printed}${warning}\n`;
+  process.stderr.write(`faultline: ${warning}\n`);
+}

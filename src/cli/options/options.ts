@@ -13,7 +13,6 @@ import {
   startedWorldNames,
   type WorldName,
 } from '../../core/index.ts';
-import { warn } from '../warnings.ts';
 import { parseShard } from './shard.ts';
 
 export function resultsOption(): Option {
@@ -35,6 +34,8 @@ export interface SubjectFlags {
   readonly consistency?: ConsistencyLevel | KeyLevel;
   readonly nemesis?: string;
   readonly scenario?: string;
+  /** Selects nothing. */
+  readonly edition?: 1 | 2;
   readonly nodes?: number;
   readonly concurrency?: number;
   readonly rate?: number;
@@ -63,7 +64,7 @@ export const knownOption: Option = repeatable(
   'findings to accept: a YAML file with the key `known`, or one entry in braces',
 );
 
-/** One for each field of `SubjectFlags` but `attach`. A command that repeats runs has them in this order. */
+/** One for each field of `SubjectFlags` but `attach` and `edition`. A command that repeats runs has them in this order. */
 export const subjectOptions: readonly Option[] = [
   new Option(
     '--system <name|file>',
@@ -97,10 +98,9 @@ export const subjectOptions: readonly Option[] = [
   ).choices(strategies),
 ];
 
-/** The option selects nothing. Only a user who asks for 1 gets other runs than expected. */
-function ignoreEdition(text: string): void {
+function parseEdition(text: string): 1 | 2 {
   if (text !== '1' && text !== '2') throw new InvalidArgumentError('Expected 1 or 2.');
-  if (text === '1') warn('--edition 1 selects nothing: every run has the same defaults. Remove the option');
+  return text === '1' ? 1 : 2;
 }
 
 function joinRepeated(list: string, earlier: string | undefined): string {
@@ -137,7 +137,7 @@ export function addCampaignOptions(command: Command, defaultSeeds: string, failu
   return addInGroups(command, [
     ...own,
     ...subjectOptions,
-    new Option('--edition <n>').hideHelp().argParser(ignoreEdition),
+    new Option('--edition <n>').hideHelp().argParser(parseEdition),
     new Option(
       '--seeds, --seed <range>',
       `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`,

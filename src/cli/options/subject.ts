@@ -65,8 +65,8 @@ import {
   suiteFaultError,
   suiteWorldError,
   systemsOfSuite,
+  warnOnce,
 } from '../../suite/index.ts';
-import { warn } from '../warnings.ts';
 import { attachmentOf, surveyedAttachmentOf } from './attach.ts';
 import { defaultSuite, withCheckableWorkload, withDefaultFaults, withOpenDefaults, withSuitableFaults } from './default-suite.ts';
 import { findingNamesOf } from './finding-names.ts';
@@ -107,6 +107,7 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
   const { systems } = opened;
   const overrides = overridesOf(flags, system);
   if (scenarios !== undefined) requireScenarioOptions(scenarios, flags, overrides);
+  if (flags.edition === 1) warnOnce('--edition 1 selects nothing: every run has the same defaults. Remove the option');
   const named = namedEntries(suite, flags, world, system, opened);
   const { name, entries, plans } = scenarios === undefined ? named : entriesForScenarios(named, scenarios);
   const known =
@@ -137,7 +138,7 @@ export async function subjectWithPlans(given: string | undefined, flags: Subject
   if (scenarios !== undefined) requireScenarioStrategy(changed, systems, flags);
   if (suite !== undefined) requirePossibleWorlds(suite, changed, opened);
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
-  for (const warning of new Set(warnings)) warn(`${suite ?? name}: ${warning}`);
+  for (const warning of new Set(warnings)) warnOnce(`${suite ?? name}: ${warning}`);
   requireRealUpgrade(flags, world);
   const used = changed.map(({ system: { name, from } }) => from ?? name);
   requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used), used);
@@ -282,7 +283,7 @@ function namedEntries(
     plans,
     warnings = [],
   } = loadSuite(file, knownNames(opened, [...systemsOfSuite(file), system.from ?? system.name]));
-  for (const warning of warnings) warn(warning);
+  for (const warning of warnings) warnOnce(warning);
   if (bug === undefined) return { name, entries, plans };
   // With several entries, their names stay part of the new names, to identify their results.
   const named = (entry: SuiteEntry): string =>

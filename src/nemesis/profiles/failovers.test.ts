@@ -61,7 +61,12 @@ it('does not advise more time for a scenario that the system does not tolerate',
 
 it('follows the writes if no node reports its role', () => {
   // A successor must still lead when it is partitioned.
-  expect(Object.keys(play({ reportsRoles: false, termMs: 1400 }).open)).toEqual(['late-votes', 'voter-restarts', 'figure-eight']);
+  expect(Object.keys(play({ reportsRoles: false, termMs: 1400 }).open)).toEqual([
+    'late-votes',
+    'voter-restarts',
+    'unsynced-leader',
+    'figure-eight',
+  ]);
 });
 
 it('waits for a failover that is much slower than the default timing', () => {

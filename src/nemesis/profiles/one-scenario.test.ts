@@ -11,7 +11,7 @@ const WRITE_GAP_MS: Ms = 10;
 function play(scenario: Partial<FullScenario<string>>, endsAtEvidence: boolean, view: Partial<RunView> = {}): ScriptedRun {
   const own = { name: 'own', situation: 'it is seen', uses: ['partition'], places: () => ['n1'], ...scenario };
   const items = [{ scenario: 'own', state: 'selected' }] as const;
-  const agenda = { profile: 'alone', groups: [], checksRecovery: true, hasDefaultFaults: true, items } as const;
+  const agenda = { profile: 'alone', groups: [], checksRecovery: false, hasDefaultFaults: true, items } as const;
   const clients: ClientsView = { hasDeletes: false, repeatsCalls: false, count: () => run.nowMs / WRITE_GAP_MS, withheldCount: () => 0 };
   const run: ScriptedRun = new ScriptedRun({
     faults: ['partition-isolate'],
