@@ -31,10 +31,14 @@ types:
   Porcupine.describe: an explanation needs `failedCas`
   Porcupine.readJsonlColumns: '`isIndexed` is gone'
   Porcupine.readLongFile: '`isIndexed` is gone'
+  System.CheckContext: its plan has format 2
   System.ClientContext: '`tell` is gone, and `config` is required'
   System.FaultSpec: the link rules `fragment` and `blackhole` have no `probability` and no `match`
   System.Finding: '`topic` is gone'
+  System.FullScenarioView: its plan has format 2
   System.NodeLaunch: the fields that the harness always sets are required
   System.System: '`leads` is gone'
   System.SystemDefinition: '`leads` is gone'
+  System.TestCommand: its plan has format 2, and its verdict always has `goals` and `scenarios`
+  System.Workload: its checkers get a plan of format 2
   System.defineSystem: '`leads` and `tell` are gone'
