@@ -8,7 +8,7 @@ import type { ApplicationDefinition, ServiceDefinition, Words } from '../system/
 import { hasPort, neededPlaceholders, nodePlaceholders, probePlaceholders } from './addresses.ts';
 import { CallCheck } from './check-calls.ts';
 import { driverOf } from './database.ts';
-import { type ApplicationProblem } from './source.ts';
+import type { ApplicationProblem } from './source.ts';
 import { settingsLike } from './spellings.ts';
 import { namesIn, shellSyntaxIn, splitCommandWords } from './templates.ts';
 

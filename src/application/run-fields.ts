@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { warnOnce } from '../suite/index.ts';
 import type { ApplicationDefinition } from '../system/index.ts';
 import { fields } from '../system/resolve.ts';
-import { type ApplicationSource } from './source.ts';
+import type { ApplicationSource } from './source.ts';
 
 /** Refuses two different values for one field. Unknown keys stay in the result, so that the check of the fields refuses them. */
 export function runFieldsOf(definition: ApplicationDefinition, from: string, refuse: ApplicationSource['refuse']): object {

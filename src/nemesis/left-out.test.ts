@@ -37,7 +37,6 @@ it.each([
 
 it('says which fault a scenario has lacked, once it has run', () => {
   const lacks = [{ fault: 'slow-disk', why: 'there is no strace' }];
-  const others = registry.filter(({ scenario }) => scenario.name !== 'repeated-stalls');
   const items: AgendaItem[] = [{ scenario: fullSpeed.name, state: 'selected', faults: [], lacks }];
   const agenda: Agenda = { profile: 'alone', groups: ['coverage'], checksRecovery: true, hasDefaultFaults: true, items };
   const only = { name: fullSpeed.name, isRequired: true };

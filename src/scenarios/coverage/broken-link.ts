@@ -57,7 +57,7 @@ export const brokenLink: FullScenario<Place> = {
 
 /**
  * Whether the last reset of the link found nothing to break. Its usual pace then does not tell when
- * the next request comes. Plans of earlier releases keep their short waits, so that they replay.
+ * the next request comes. A run without the checks of scenarios is meant to be quick, and keeps its short waits.
  */
 function mayBeBackingOff(link: LinkView, view: FullScenarioView): boolean {
   if (view.agenda?.checksRecovery !== true) return false;

@@ -1,7 +1,7 @@
 /** `edition` and `--edition` are accepted, and select nothing. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { run } from '../../../src/api/index.ts';
 import { makeFolder, runCli } from '../support/cli.ts';
 
@@ -28,6 +28,10 @@ async function simulate(lines: readonly string[], ...options: readonly string[])
 }
 
 const defaults = `defaults: { ${short} }`;
+let usual: Awaited<ReturnType<typeof simulate>>;
+beforeAll(async () => {
+  usual = await simulate([defaults]);
+});
 
 it.each([
   [['edition: 2', defaults], [], undefined],
@@ -37,7 +41,6 @@ it.each([
   [[defaults, 'entries: [{ edition: 1 }, { edition: 1 }]'], [], /entries\[0\]\.edition: 1 selects nothing/],
   [[defaults], ['--edition', '1'], /--edition 1 selects nothing/],
 ])('%j with %j gives the plan of a suite without an edition, and warns once of a 1', async (lines, options, warning) => {
-  const usual = await simulate([defaults]);
   expect(usual.said).toEqual([]);
   expect(usual.plan.phases).toHaveProperty('majorityWaitMs');
   const said = warning === undefined ? [] : [expect.stringMatching(warning)];
