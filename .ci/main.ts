@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
 import { execa } from 'execa';
-import { describeSlowestFiles, runStage, type Stage, type StageOptions, type StageResult } from './stage.ts';
+import { describeSlowestFiles, runStage, type Stage, type StageResult } from './stage.ts';
 
 const SEED_MAX = 1_000_000;
 
@@ -15,12 +15,10 @@ const gateStages: Stage[] = [
   { name: 'unit', script: 'test' },
   { name: 'integration', script: 'test:integration' },
 ];
-const onNode24: Stage = {
-  name: 'node24',
-  script: 'test:programs',
-  env: { PATH: `${process.env['FAULTLINE_NODE24']}${delimiter}${process.env['PATH']}` },
-};
-const stageOptions: StageOptions = { root: process.cwd(), resultsFolder, output: 'inherit', isStrict: isFull };
+const fullStages: Stage[] = [
+  { name: 'node24', script: 'test:programs', env: { PATH: `${process.env['FAULTLINE_NODE24']}${delimiter}${process.env['PATH']}` } },
+  { name: 'full', script: 'test:full' },
+];
 
 process.env['FUZZ_SEED'] = seed;
 rmSync(resultsFolder, { recursive: true, force: true });
@@ -33,20 +31,13 @@ async function runStages(): Promise<StageResult[]> {
     if (result.failed > 0) return [result];
   }
   const results: StageResult[] = [];
-  for (const stage of isFull ? [...gateStages, onNode24] : gateStages) {
-    const result = await runStage(stage, stageOptions);
+  for (const stage of isFull ? [...gateStages, ...fullStages] : gateStages) {
+    const result = await runStage(stage, { root: process.cwd(), resultsFolder, output: 'inherit', isStrict: isFull });
     results.push(result);
     // Somebody waits for the gate's answer. The full tier goes on, to show every failure.
     if (result.failed > 0 && !isFull) return results;
   }
-  return isFull ? [...results, ...(await runFullTests())] : results;
-}
-
-/** The real clusters of these tests mostly wait. So the other tests run beside them, with the lowest priority. */
-function runFullTests(): Promise<StageResult[]> {
-  const rest = runStage({ name: 'full', script: 'test:full-rest' }, stageOptions);
-  const real = runStage({ name: 'full-real', script: 'test:full-real' }, { ...stageOptions, beside: rest });
-  return Promise.all([rest, real]);
+  return results;
 }
 
 /** A script that runs no tests of Vitest. It counts only if it fails. */

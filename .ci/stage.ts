@@ -24,8 +24,6 @@ export interface StageOptions {
   readonly output: 'inherit' | 'ignore';
   /** Whether a leak or a broken run rules out a repeat. */
   readonly isStrict?: boolean;
-  /** Other work on the machine. A repeat waits for its end. */
-  readonly beside?: Promise<unknown>;
 }
 
 export interface StageResult {
@@ -106,7 +104,6 @@ function mayRepeat({ path, failures, violations, brokenRuns, hasLeak }: FileResu
 }
 
 async function repeatAlone(file: FileResult, stage: Stage, options: StageOptions): Promise<FileResult> {
-  await options.beside;
   const name = join(stage.name, 'repeats', file.path);
   const { files, otherErrors } = await runScript({ ...stage, name }, options, file.path);
   const repeat = files.find(({ path }) => path === file.path) ?? file;
