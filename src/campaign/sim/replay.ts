@@ -23,7 +23,9 @@ import {
   localMajorityPhaseMs,
   resolvePlan,
   type SimulatedRun,
+  type SimulatedRunOptions,
   simulateRun,
+  stoppedOnViolation,
 } from '../../run/index.ts';
 import { firstFinding } from './seed-runner.ts';
 
@@ -75,7 +77,7 @@ export function replayRun({ recorded, strict, systems = builtInSystems }: Replay
   const expansion = resolvePlan(plan, systems);
   if (!sameBuild && strict) throw badInput('other-build', `${otherBuild(plan)}; --strict compares runs of one build only`);
   if (verdict === undefined && recorded.events === undefined) return { ...runTwice(expansion), remarks };
-  const { ran, comparison } = runAgainst(expansion, recorded.events ?? [], verdict?.loadEnd);
+  const { ran, comparison } = runAgainst(expansion, recorded.events ?? [], endingOf(verdict, sameBuild));
   const difference = recorded.events === undefined ? undefined : comparison.finish();
   if (verdict === undefined && difference?.number === 1 && difference.recorded === undefined)
     throw badInput(
@@ -115,13 +117,21 @@ export function replayRun({ recorded, strict, systems = builtInSystems }: Replay
 
 const changedVerdict = 'both runs have the same digest, but verdict.json has another outcome: it was changed after the run';
 
+type Ending = Pick<SimulatedRunOptions, 'loadEnd' | 'endsLoadOnViolation'>;
+
+/** Another build may show the violation at another event, so the load must go on until it has. */
+function endingOf(recorded: RunVerdict | undefined, sameBuild: boolean): Ending {
+  const loadEnd = recorded?.loadEnd;
+  return !sameBuild && loadEnd?.reason === stoppedOnViolation ? { endsLoadOnViolation: true } : { loadEnd };
+}
+
 function runAgainst(
   expansion: Expansion,
   events: Iterable<string>,
-  loadEnd?: RunVerdict['loadEnd'],
+  ending: Ending = {},
 ): { ran: SimulatedRun; comparison: EventComparison } {
   const comparison = new EventComparison(events);
-  const ran = simulateRun({ expansion, reproduce: () => '', loadEnd, onEvent: (line) => comparison.event(line) });
+  const ran = simulateRun({ expansion, reproduce: () => '', ...ending, onEvent: (line) => comparison.event(line) });
   return { ran, comparison };
 }
 

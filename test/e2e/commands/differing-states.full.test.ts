@@ -17,7 +17,7 @@ function findingIn({ results }: RunVerdict): Finding {
   return results['raft-safety']?.findings.find(({ differing }) => differing !== undefined) as Finding;
 }
 
-it('names the snapshot that was requested of one node and installed on the other', async () => {
+it('names the snapshots that were requested of each node, and the one that was installed', async () => {
   const json = await runBuilt(folder.path, ...args, '--reporter', 'json');
   expect(json.code, json.stderr).toBe(1);
   const [run] = JSON.parse(json.stdout).runs;
@@ -25,8 +25,12 @@ it('names the snapshot that was requested of one node and installed on the other
   const finding = findingIn(JSON.parse(readFileSync(join(dir, 'verdict.json'), 'utf8')));
   const nodes = finding.beforeDifference?.nodes ?? [];
   expect(nodes.map(({ node }) => node).sort()).toEqual([...(finding.differing ?? [])].sort());
-  expect(nodes.filter(({ requestedSnapshots }) => requestedSnapshots !== undefined)).toHaveLength(1);
-  expect(nodes.filter(({ installedSnapshots }) => installedSnapshots !== undefined)).toHaveLength(1);
+  // Every node is asked for snapshots throughout, but the one that catches up has missed some requests.
+  const counts = nodes.map((node) => ({ requested: node.requestedSnapshots?.count, installed: node.installedSnapshots?.count }));
+  expect(counts).toEqual([
+    { requested: 3, installed: undefined },
+    { requested: 1, installed: 1 },
+  ]);
   expect(finding.cause).toBeUndefined();
   expect(findingIn(recheckRun(dir)).beforeDifference).toEqual(finding.beforeDifference);
 

@@ -44,7 +44,7 @@ it('fails a limit in `sim` that its own load misses, and says that `sim` ignores
 });
 
 it('finds a bug that needs a failover scenario', async () => {
-  const result = await runFaults('--bug', 'log-not-compared');
+  const result = await runFaults('--bug', 'log-not-compared', '--stop-on-violation');
   expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining('Leader completeness violated') });
 });
 

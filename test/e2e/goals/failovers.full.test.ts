@@ -1,6 +1,7 @@
 /** The searches of the default run and of a budget, on the simulated reference Raft. */
 import { expect, it } from 'vitest';
-import { simulate } from './support/default-run.ts';
+import { simulateRun } from '../../../src/run/index.ts';
+import { planDefaultRun, simulate } from './support/default-run.ts';
 
 it.each([
   ['leader-read-unconfirmed', 'linearizability'],
@@ -26,8 +27,13 @@ it.each(['longer-log-wins', 'late-votes-counted'])('finds %s in most runs', asyn
   expect(runs.filter(({ verdict }) => verdict.outcome === 'violation').length).toBeGreaterThanOrEqual(2);
 });
 
-it('varies the order of the scenarios by seed', async () => {
-  const runs = await Promise.all([5, 10, 15].map((seed) => simulate([], seed)));
-  const secondScenarios = runs.map(({ verdict }) => [...new Set(verdict.faults.map(({ scenario }) => scenario))][1]);
+it('varies the order of the scenarios in the runs of a search, which do not outlast their time limit', async () => {
+  const planned = await Promise.all([1, 2, 3].map((seed) => planDefaultRun([], seed)));
+  const runs = planned.map(({ plan, ...expansion }) => {
+    const aims = { ...(plan.aims ?? expect.fail()), overtimeMs: 0 };
+    const shortened = { ...plan, aims, load: { ...plan.load, ratePerSecond: 30 }, phases: { ...plan.phases, safetyMs: 10_000 } };
+    return simulateRun({ expansion: { ...expansion, plan: shortened }, reproduce: () => '' });
+  });
+  const secondScenarios = runs.map(({ verdict }) => [...new Set(verdict.faults.flatMap(({ scenario }) => scenario ?? []))][1]);
   expect(new Set(secondScenarios).size).toBeGreaterThan(1);
 });

@@ -2,12 +2,30 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { built, cli, exitCodes, fixtures, releases, runOf, storedRunsOf, useRelease } from './support/releases.ts';
+import type { FaultStep } from '../../../src/core/index.ts';
+import { built, cli, exitCodes, fixtures, readJson, releases, runOf, storedRunsOf, useRelease } from './support/releases.ts';
+
+/** This plan of edition 1 needs the steps that its scenario took then. */
+const LOSES_ITS_BUG = 'failing-1';
+
+describe("a plan whose bug today's scenarios miss", () => {
+  useRelease('c864e25e');
+
+  it('follows its stored faults, and its pass proves no fix', async () => {
+    const run = runOf(LOSES_ITS_BUG);
+    const replayed = await built('replay', run);
+    expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^different outcome\n.*\n +outcome +pass/s) });
+    expect(await built('run', join(run, 'plan.json'))).toMatchObject({ code: 0, stdout: expect.stringContaining('proves no fix') });
+    const faultsOf = (folder: string) =>
+      readJson(join(folder, 'plan.json')).faults.map(({ when: _when, forMs: _forMs, ...fault }: FaultStep) => fault);
+    expect(faultsOf('results/latest')).toEqual(expect.arrayContaining(faultsOf(run)));
+  });
+});
 
 describe.each(releases)('release %s', (release) => {
   useRelease(release);
 
-  const simulated = storedRunsOf(release).filter(({ world }) => world === 'simulated');
+  const simulated = storedRunsOf(release).filter(({ world, name }) => world === 'simulated' && name !== LOSES_ITS_BUG);
 
   it.each(simulated)('stored $folder, which replays and runs with its outcome', async ({ folder, outcome }) => {
     const replayed = await built('replay', folder);

@@ -2,10 +2,14 @@ import { drawPlan, type ExploreStrategy } from '../../../../src/campaign/index.t
 import { subjectWithoutPlans } from '../../../../src/cli/options/subject.ts';
 import { simulateRun } from '../../../../src/run/index.ts';
 
-/** Simulates the default run of the reference Raft, with these planted bugs. */
-export async function simulate(bug: string[], seed: number, strategy: ExploreStrategy = 'random') {
+/** The default run of the reference Raft, with these planted bugs. */
+export async function planDefaultRun(bug: string[], seed: number, strategy: ExploreStrategy = 'random') {
   const { entries, systems } = await subjectWithoutPlans(undefined, { bug }, 'simulated');
   const [expansion] = entries.map((entry) => drawPlan(entry, seed, strategy, {}, systems));
   if (expansion === undefined) throw new Error('expected an entry');
-  return simulateRun({ expansion, reproduce: () => '' });
+  return expansion;
+}
+
+export async function simulate(...args: Parameters<typeof planDefaultRun>) {
+  return simulateRun({ expansion: await planDefaultRun(...args), reproduce: () => '' });
 }
