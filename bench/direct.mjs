@@ -60,8 +60,9 @@ async function startEtcd({ plan, system, folder, running }) {
   const free = await freePorts(2 * nodes.length);
   const ports = new Map(nodes.map((node, i) => [node, { client: free[2 * i], peer: free[2 * i + 1] }]));
   const peers = Object.fromEntries(nodes.map((node) => [node, `127.0.0.1:${ports.get(node).peer}`]));
+  const shared = { host: '127.0.0.1', addresses: peers, config, args: [], state: {} };
   for (const node of nodes) {
-    const launch = { node, addresses: peers, ports: ports.get(node), dataFolder: join(folder, node), config, args: [] };
+    const launch = { ...shared, node, ports: ports.get(node), dataFolder: join(folder, node) };
     const { file, args } = system.services[0].nodes.launch(launch);
     const child = spawn(file, args, { detached: true, stdio: 'ignore' });
     killAtExit(child);
