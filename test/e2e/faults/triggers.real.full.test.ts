@@ -7,7 +7,7 @@ import { reportMissing } from '../../../nodes/test-support/programs.ts';
 import { canMountFuse } from '../../../src/cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../../src/cluster/namespaces/index.ts';
 import { type FaultReport, momentOfInjection, orUndefined } from '../../../src/core/index.ts';
-import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/cli.ts';
+import { latestRun, makeFolder, startCli, until } from '../support/cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -69,6 +69,12 @@ describe.skipIf(missing !== undefined)('a file trigger', () => {
     expect(boots[3].bootId).toMatch(/^[\da-f-]{36}\n$/);
   });
 
+  it('needs no other world than `local`', async () => {
+    const schedule = [{ kind: 'kill', target: 'trigger', on: onFile('rename', 'meta.3'), for: '10ms' }];
+    const { moments } = await play('local', { nemesis: { schedule } }, 1);
+    expect(moments).toEqual(['in-force before rename new.3 to meta.3 on n1']);
+  });
+
   it('lets the operation go on under other faults, and if its step never begins', async () => {
     const onN1 = (call: string, file: string) => ({ event: 'file', match: { call, file, node: 'n1' } });
     const schedule = [
@@ -99,8 +105,8 @@ describe.skipIf(missing !== undefined)('a file trigger', () => {
 
 it('refuses a file trigger without FUSE disks', async () => {
   const cwd = prepare({ nemesis: { schedule: [{ kind: 'kill', target: 'trigger', on: onFile('rename', '*') }] } });
-  const { code, stderr } = await runBuilt(cwd, 'run', 'suite.yaml');
-  expect([code, stderr]).toEqual([254, expect.stringMatching(/a file trigger needs FUSE disks: .*--world namespaces/s)]);
+  const { code, stderr } = await startCli(cwd, ['run', 'suite.yaml'], { FAULTLINE_DISK: 'image' }).ended;
+  expect([code, stderr]).toEqual([254, expect.stringContaining('a file trigger needs FUSE disks: FAULTLINE_DISK=image replaces them')]);
 });
 
 it('affects the node that has logged a line', async () => {
