@@ -1,8 +1,8 @@
 #!/usr/bin/env zx
 /**
- * npm run bench -- images [--rounds 9 --only etcd,busybox]: how long three nodes take to start from a cached image, and as the same program of this machine,
+ * npm run bench -- images [--rounds 9 --images 10 --only etcd,busybox]: how long three nodes take to start from a cached image, and as the same program of this machine,
  * both in the world namespaces. The set-up is the run's time until its load begins; the command's time includes the start of Faultline
- * and the look-up of the image. Medians of alternating runs. Then the space in the cache of ten images on one base, and of one.
+ * and the look-up of the image. Medians of alternating runs. Then the space in the cache of many images on one base, and of one.
  * Needs etcd, Redis and BusyBox. Build first (`npm run build`).
  */
 import { spawnSync } from 'node:child_process';
@@ -11,6 +11,7 @@ import { tsImport } from 'tsx/esm/api';
 
 const { buildImage, programLayer } = await tsImport('../src/images/test-support/images.ts', import.meta.url);
 const rounds = Number(argv.rounds ?? 9);
+const imageCount = Number(argv.images ?? 10);
 const program = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'faultline-images-'));
 const env = { ...process.env, XDG_CACHE_HOME: path.join(folder, 'cache') };
@@ -47,14 +48,14 @@ async function measureSpace() {
   fs.rmSync(env.XDG_CACHE_HOME, { recursive: true });
   const base = programLayer(Object.keys(systems));
   const sizesKiB = [];
-  for (let i = 0; i < 10; i += 1) {
+  for (let i = 0; i < imageCount; i += 1) {
     const own = [{ path: 'app', content: `${i}`.repeat(100_000) }];
     measure(systems.busybox(`image: '${await buildImage(path.join(folder, 'oci'), `app${i}`, { layers: [base, own] })}', `));
     sizesKiB.push(Number.parseInt(spawnSync('du', ['-sk', env.XDG_CACHE_HOME]).stdout, 10));
   }
   const one = sizesKiB[0];
-  const ten = sizesKiB[9];
-  echo(`cache: ${ten} KiB for ten images on one base, ${one} KiB for one: ${(ten / one).toFixed(2)}`);
+  const all = sizesKiB.at(-1);
+  echo(`cache: ${all} KiB for ${imageCount} images on one base, ${one} KiB for one: ${(all / one).toFixed(2)}`);
 }
 
 function measure(system) {

@@ -28,7 +28,7 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     mayMissBug: true,
   },
   crash: { args: ['--steps=10', '--rounds=1'], prints: /of a check that starts Node.*[\d.]+ times as long/s },
-  images: { args: ['--rounds=1', '--only=busybox'], prints: /busybox, command: \d+ ms with an image/ },
+  images: { args: ['--rounds=1', '--images=2', '--only=busybox'], prints: /busybox, command: \d+ ms with an image/ },
   jobs: {
     args: ['--system=raft', '--budget=100ms', '--options=--nodes 1 --nemesis none --time-limit 1s'],
     prints: /--jobs auto: \d+ runs an hour.*[\d.]+ times as many/s,

@@ -40,16 +40,17 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
   });
 
   it.each([
-    ['sleep 11; rm /run/slow', undefined, 'pass'],
-    ['sleep 999', '4s', 'violation'],
-  ])('lets a health check take longer than other probes, but not for ever (%s)', async (slowly, readyTimeout, outcome) => {
+    { slowly: 'sleep 11; rm /run/slow', timeout: '1m', convergence: '60s', outcome: 'pass' },
+    { slowly: 'sleep 999', timeout: '11s', readyTimeout: '4s', convergence: '1s', outcome: 'violation' },
+  ])('lets a health check take longer than other probes, but not for ever ($slowly)', async (row) => {
+    const { slowly, timeout, readyTimeout, convergence, outcome } = row;
     const cache = {
       ...sh('mkdir /again || touch /run/slow; httpd -p 80; touch /run/up; sleep 999'),
       expose: [80],
       tmpfs: '/run',
-      healthcheck: { test: `ls /run/up && if ls /run/slow; then ${slowly}; fi`, timeout: '1m' },
+      healthcheck: { test: `ls /run/up && if ls /run/slow; then ${slowly}; fi`, timeout },
     };
-    const options = { fault: { kind: 'kill', target: 'cache' }, changes: { cache: { readyTimeout } } };
+    const options = { fault: { kind: 'kill', target: 'cache' }, convergence, changes: { cache: { readyTimeout } } };
     const [run] = await project.run(suiteOf({ db: { ...db, depends_on: ['cache'] }, cache }, options));
     expect(run?.outcome, run?.explanation).toBe(outcome);
   });
