@@ -199,7 +199,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
       planned,
       world,
       measures,
-      renewCommand: renewCommand(suite, flags, worlds, subject.entries.every((entry) => entry.seeds !== undefined) ? undefined : seeds),
+      renewCommand: renewCommand(suite, flags, subject.entries.every((entry) => entry.seeds !== undefined) ? undefined : seeds),
       planHashOf: (entry) => (isStored(entry) ? undefined : hashOf(entry)),
     }),
     newBaselines,
@@ -276,21 +276,15 @@ function measuredBaselines({ updateBaseline, shard, lastFailed: continues }: Run
 }
 
 /**
- * The command that measures the baselines of a suite. `seeds`: for a suite that has none. In virtual time the same seed gives the same run,
- * so repeating it is useless.
+ * The command that measures the baselines of a suite. `seeds`: for a suite that has none. It repeats simulated runs too, because a baseline
+ * of too few runs applies each ratio twice.
  */
 export function renewCommand(
   suite: string | undefined,
   flags: SubjectFlags & Partial<Pick<RunFlags, 'world' | 'env'>>,
-  worlds: readonly WorldName[],
   seeds?: string,
 ): string {
-  const more = [
-    ['--seed', seeds],
-    ...variables(flags),
-    ['--world', flags.world],
-    ['--repeat', worlds.every((world) => worldNamed(world).deterministic) ? undefined : 5],
-  ] as const;
+  const more = [['--seed', seeds], ...variables(flags), ['--world', flags.world], ['--repeat', 5]] as const;
   return `npx faultline run ${sameArguments(suite, { ...flags, bug: [] }, more)} --update-baseline`;
 }
 

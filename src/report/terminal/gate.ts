@@ -38,7 +38,9 @@ export function gateBlocks(gate: readonly GateResult[], options: TerminalOptions
       ...shownWrong.map(lineOf),
       ...countIf(wrong.length - shownWrong.length, 'more limit', 'like these').map((text) => `  and ${text}`),
     ]),
-    ...renewCommands(wrong).map(({ command }) => block('command', labeled('to renew', [colors.bold(readable(command))]))),
+    ...renewCommands(wrong).map(({ command }) =>
+      block('command', labeled('to renew', [colors.bold(readable(command)), 'on a version of your system that you trust'])),
+    ),
     block('metLimits', [...shownMet.map(lineOf), ...(counted.length === 0 ? [] : [`  ${signs.deferred} ${counted.join('; ')}`])]),
   ];
 }

@@ -144,7 +144,7 @@ export function failedLimits(gate: readonly GateResult[]): readonly GateResult[]
 /** The commands that renew the old baselines of undecided limits. They stand apart from notes, which an output may cut. */
 export function renewCommands(gate: readonly GateResult[] = []): LabeledCommand[] {
   const commands = new Set(gate.flatMap(({ renew }) => renew ?? []));
-  return [...commands].map((command) => ({ label: 'To renew the baseline', command }));
+  return [...commands].map((command) => ({ label: 'To renew the baseline, on a version that you trust', command }));
 }
 
 /** The first limit that does not hold. An expected bug that was not found comes first: without it no other result is reliable. */

@@ -14,7 +14,7 @@ const read = (name: string): string => readFileSync(join(folder.path, name), 'ut
 const write = (name: string, text: string): void => writeFileSync(join(folder.path, name), text);
 
 const run = ['run', 's.yaml', '--world', 'simulated'];
-const renew = 'npx faultline run s.yaml --world simulated --update-baseline';
+const renew = 'npx faultline run s.yaml --world simulated --repeat 5 --update-baseline';
 
 function writeSuite(more: object = {}): void {
   const nemesis = { schedule: [{ kind: 'kill', target: 'n3', at: '1s', for: '1s' }] };
@@ -30,8 +30,12 @@ async function measure(more: object = {}): Promise<void> {
 
 /** Makes the stored throughput one that no run reaches, as if the system had become slower. */
 function raiseBaseline(more: object = {}): void {
+  changeBaseline({ okCount: [90_000, 90_000], ...more });
+}
+
+function changeBaseline(figures: object): void {
   const stored = JSON.parse(read('b.json'));
-  write('b.json', JSON.stringify({ ...stored, entries: { s: { ...stored.entries.s, okCount: [90_000, 90_000], ...more } } }));
+  write('b.json', JSON.stringify({ ...stored, entries: { s: { ...stored.entries.s, ...figures } } }));
 }
 
 async function summaryOf(...args: string[]): Promise<CampaignSummary> {
@@ -58,8 +62,12 @@ describe('a baseline with a hash', () => {
     await measure();
     writeSuite({ rate: 10 });
     const files = ['junit=junit.xml', 'markdown=summary.md', 'json=summary.json'].flatMap((each) => ['--reporter', each]);
-    expect(await cli(...run, '--reporter', 'text', ...files)).toMatchObject({ code: 2, stdout: expect.stringContaining(renew) });
-    for (const file of ['junit.xml', 'summary.md']) expect(read(file), file).toContain(renew);
+    const { code, stdout } = await cli(...run, '--reporter', 'text', ...files);
+    expect(code).toBe(2);
+    for (const output of [stdout, read('junit.xml'), read('summary.md')]) {
+      expect(output).toContain(renew);
+      expect(output).toContain('that you trust');
+    }
     expect(read('junit.xml')).not.toContain('<failure');
     expect(throughputOf(JSON.parse(read('summary.json')))).toMatchObject({ state: 'unmeasured', renew });
     expect(await cli(...run, '--reporter', 'github')).toMatchObject({ code: 2, stdout: expect.stringContaining(renew) });
@@ -67,7 +75,9 @@ describe('a baseline with a hash', () => {
 
     expect(await cli(...renew.split(' ').slice(2))).toMatchObject({ code: 0 });
     expect(await cli(...run)).toMatchObject({ code: 0 });
-    raiseBaseline();
+    // Twice the latency is within the ratio of 1.5 only if that is applied twice.
+    const { entries } = JSON.parse(read('b.json'));
+    changeBaseline({ latencyMs: entries.s.latencyMs.map((ms: number) => ms / 2) });
     expect(await cli(...run)).toMatchObject({ code: 1 });
   });
 

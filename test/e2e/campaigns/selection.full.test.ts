@@ -269,7 +269,7 @@ describe('a baseline', () => {
     expect([refused.code, refused.stderr]).toEqual([
       254,
       expect.stringContaining(
-        'first.json: the baseline of the suite does not exist yet. To measure it: npx faultline run base.yaml --world simulated --update-baseline',
+        'first.json: the baseline of the suite does not exist yet. To measure it: npx faultline run base.yaml --world simulated --repeat 5 --update-baseline',
       ),
     ]);
     expect(await first({ CI: '' })).toMatchObject({

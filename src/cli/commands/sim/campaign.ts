@@ -68,7 +68,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
     world: 'simulated',
     measures: () => false,
-    renewCommand: renewCommand(suite, { ...flags, world: 'simulated' }, ['simulated']),
+    renewCommand: renewCommand(suite, { ...flags, world: 'simulated' }),
     // The seeds of any other entry may be divided among several strategies.
     planHashOf: (entry) =>
       baselineFileOf(entry) === undefined
