@@ -47,6 +47,8 @@ export class ApplicationRecord {
   readonly firstFaultAt: number;
   /** When the last fault ended; minus infinity without any. */
   readonly lastFaultAt: number;
+  /** When the application had had its time to recover, and calls were made to see whether assertions still fail. Otherwise infinite. */
+  readonly recoveredAt: number;
   readonly silentLinks: readonly SilentLink[];
   readonly restart: RestartControl | undefined;
   readonly #effectTimes: readonly EffectTime[];
@@ -59,6 +61,7 @@ export class ApplicationRecord {
     this.faults = faults.filter(({ isIdle }) => isIdle !== true);
     this.firstFaultAt = Math.min(...faults.map(({ from }) => from));
     this.lastFaultAt = Math.max(...faults.map(({ to }) => to));
+    this.recoveredAt = 1e6 * Number(phaseIn(history, 'stop')['recoveredAtMs'] ?? Number.POSITIVE_INFINITY);
     this.silentLinks = (phaseIn(history, 'stop')['silentLinks'] ?? []) as SilentLink[];
     this.#effectTimes = (phaseIn(history, 'safety')['controls'] ?? []) as EffectTime[];
   }

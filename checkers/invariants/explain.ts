@@ -44,8 +44,10 @@ export class Explainer {
   answers(action: string, calls: readonly Call[]): Finding {
     const cited = calls.slice(0, CITED_MAX);
     const { violation, assertion } = cited[0]?.completion?.detail ?? {};
+    const isLate = (cited[0]?.invocation.time ?? 0) >= this.#record.recoveredAt;
+    const when = isLate ? 'again, long after the last fault had ended' : 'before any fault had begun';
     const conclusion =
-      violation === undefined ? `An assertion failed before any fault had begun: ${assertion}` : `In the first: ${violation}`;
+      violation === undefined ? `An assertion failed ${when}: ${assertion?.replace(/\s+/g, ' ').trim()}` : `In the first: ${violation}`;
     const operations = cited.map((call) => citation(call, findSuspects(call, undefined, this.#record)));
     const evidence = {
       type: 'operations',

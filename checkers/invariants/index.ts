@@ -177,18 +177,23 @@ function withAdviceOfStandstill(finding: Finding, hasGrown: boolean): Finding {
 
 /**
  * An assertion may be about something that a fault is allowed to break, like a status, and a broken connection may show long after its
- * fault. So a failed assertion is a violation only before the first fault.
+ * fault. So a failed assertion is a violation only before the first fault, and after the final recovery.
  */
-function judgeAnswers({ actions, firstFaultAt }: ApplicationRecord, explainer: Explainer): { findings: Finding[]; remarks: string[] } {
+function judgeAnswers(
+  { actions, firstFaultAt, recoveredAt }: ApplicationRecord,
+  explainer: Explainer,
+): { findings: Finding[]; remarks: string[] } {
   const failed = actions.filter(({ completion }) => completion?.detail?.assertion !== undefined);
-  const explained = new Set(failed.filter(({ completion }) => firstFaultAt <= (completion?.time ?? 0)));
+  const explained = new Set(
+    failed.filter(({ invocation, completion }) => firstFaultAt <= (completion?.time ?? 0) && invocation.time < recoveredAt),
+  );
   const wrong = [
     ...actions.filter(({ completion }) => completion?.detail?.violation !== undefined),
     ...failed.filter((call) => !explained.has(call)),
   ];
   const names = new Set(wrong.map(({ invocation }) => invocation.f));
   const [first] = explained;
-  const remark = `${explained.size} ${explained.size === 1 ? 'assertion' : 'assertions'} failed once the faults had begun, which counts as an unknown outcome`;
+  const remark = `${explained.size} ${explained.size === 1 ? 'assertion' : 'assertions'} failed only during the faults or the recovery, which counts as an unknown outcome`;
   return {
     findings: [...names].map((f) =>
       explainer.answers(

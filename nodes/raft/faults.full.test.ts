@@ -104,7 +104,7 @@ function begin(kind: string, down: readonly string[] = []) {
     done(undefined, { ...(members as object), isChanging } as never);
   };
   const cluster = { ...world.cluster, ask };
-  const fault = createServiceFault(`f1 (${kind})`, raftFaults[kind] as { begin: FaultRequest }, ['n3'], {
+  const fault = createServiceFault({ id: 'f1', kind }, raftFaults[kind] as { begin: FaultRequest }, ['n3'], {
     cluster,
     clock,
     nodes,

@@ -127,6 +127,10 @@ export interface ClusterObserver {
   ended?(read: (node: NodeId, file: string) => Uint8Array | undefined, dataFolder?: (node: NodeId) => string | undefined): void;
   /** A node ended although the harness did not end it. This is a finding, unless a fault made its disk fail. */
   died?(death: NodeDeath): void;
+  /** A process has crashed while its node was stopped, below a supervisor, or after `drive`. Those of the last stop come during `close`. */
+  crashed?(crash: ProcessCrash): void;
+  /** A node has not ended in time after its stop signal, and is killed. */
+  forced?(stop: ForcedStop): void;
   /** Something else has started a killed node again, or has ended a paused process. The node stays `down` or `paused` until its fault ends. */
   returned?(node: NodeId): void;
   /** A node that may be a one-shot script has ended with exit code 0. It is `lost` from now on. */
@@ -210,6 +214,22 @@ export interface NodeDeath {
   readonly diskFailed?: true;
   /** Only for real processes. */
   readonly logFile?: string;
+}
+
+export interface ProcessCrash extends Pick<NodeDeath, 'node' | 'boot' | 'uncaught' | 'logFile'> {
+  readonly startedAtMs: Ms;
+  readonly atMs: Ms;
+  /** As in `NodeDeath`. Absent if the harness is not the parent of the process. */
+  readonly how?: string;
+  /** Set if the node had been asked to stop. */
+  readonly stopSignal?: string;
+  readonly explanation: LogExplanation;
+}
+
+export interface ForcedStop {
+  readonly node: NodeId;
+  readonly signal: string;
+  readonly graceMs: Ms;
 }
 
 export interface StartOptions {

@@ -14,10 +14,12 @@ export type {
   Capabilities,
   Cluster,
   ClusterObserver,
+  ForcedStop,
   LateStart,
   NodeDeath,
   NodeState,
   ProbeFailure,
+  ProcessCrash,
   StartOptions,
 } from './cluster.ts';
 export { notBack, refusedNow, tooLate, unknownNode } from './cluster.ts';

@@ -5,18 +5,35 @@ export const TRACEBACK = 'Traceback (most recent call last)';
 /** Ruby's first line: `node.rb:4:in 'answer': undefined method 'length' for nil (NoMethodError)`. */
 export const rubyError: RegExp = /^\S.{0,300}?:\d+:in [`'].*\([A-Z][\w:]*\)$/;
 
-/** Reports that a logger may have put something in front of. Long stack traces and memory maps follow some of them. */
-export const fatalReport: RegExp = anyOf(
-  // C and C++: assert of glibc and musl, abort messages of glibc and libstdc++, the sanitizers, and a shell that saw its child die.
-  /Assertion [`'].*' failed|Assertion failed: /,
+/** The first line of a report of Go's race detector, or of a sanitizer of Clang and GCC. */
+export const sanitizerReport: RegExp = anyOf(
+  /WARNING: DATA RACE$/,
+  /(?:ERROR|WARNING): \w+Sanitizer: /,
+  // Interpreters write the same words after the names of their scripts.
+  /\.(?:[ch](?:c|h|pp|xx)?|inc|tcc):\d+:\d+: runtime error: /,
+);
+
+/** What a runtime writes only when a signal ends its process. */
+export const abortReport: RegExp = anyOf(
+  // C and C++: assert of glibc and musl, and the abort messages of glibc and libstdc++.
+  /Assertion [`'].*' failed|^Assertion failed: .* \(.*: \d+\)$/,
   /\*\*\* (?:stack smashing|buffer overflow) detected|^(?:free|malloc|realloc|munmap_chunk)\(\): |^double free or corruption/,
   /^terminate called /,
+  // A shell that saw its child die.
+  /^(?:.*: line \d+: +\d+ )?(?:Segmentation fault|Bus error|Illegal instruction|Floating point exception|Aborted)(?: \(core dumped\))?(?:$| {2})/,
+  // The virtual machines of Java, Node, Python and Ruby.
+  /A fatal error has been detected by the Java|^FATAL ERROR: .* out of memory|^Fatal Python error: |: \[BUG\] /,
+);
+
+/** Reports that a logger may have put something in front of. Long stack traces and memory maps follow some of them. */
+export const fatalReport: RegExp = anyOf(
+  abortReport,
+  // Programs write some of these themselves, and go on.
+  /Assertion failed: |^FATAL ERROR: /,
   /(?:ERROR|WARNING): \w+Sanitizer|:\d+:\d+: runtime error: /,
   /(?:Segmentation fault|Bus error|Illegal instruction|Aborted)(?: \(core dumped\))?(?:$| {2})/,
   // PostgreSQL and servers like it.
   /\b(?:PANIC|TRAP):/,
-  // The virtual machines of Java, Node, Python and Ruby.
-  /A fatal error has been detected by the Java|^FATAL ERROR: |^Fatal Python error: |: \[BUG\] /,
   // Erlang and Elixir.
   /=CRASH REPORT=|\bcrasher:|\*\* (?:Generic server|State machine) .* terminating|\bGenServer .* terminating|Kernel pid terminated|Crash dump is being written|\bError in process <[\d.]+>/,
   /^escript: exception |^\*\* \(\w[\w.]*Error\) /,

@@ -15,6 +15,8 @@ export interface FailedNode {
   readonly logged?: string;
   /** The last useful lines of its log, at most `USEFUL_LINES_MAX`. They contain `why` or `logged`. */
   readonly lastLines: readonly string[];
+  /** The node has outlived the error, so these lines are not the end of its log. */
+  readonly goesOn?: true;
   /** Path of the whole log. */
   readonly logFile?: string;
   /** For a node that never became ready: what Faultline expected of it, in sentences. */
@@ -33,6 +35,15 @@ const OTHER_LINES_MAX = 3;
 
 /** The report of a sanitizer or a virtual machine is taken to have at most this many lines. */
 const REPORT_LINES_MAX = 150;
+
+/** The signals by which a program ends if it has crashed, with their numbers on Linux. */
+export const crashSignals: ReadonlyMap<string, number> = new Map([
+  ['SIGILL', 4],
+  ['SIGABRT', 6],
+  ['SIGBUS', 7],
+  ['SIGFPE', 8],
+  ['SIGSEGV', 11],
+]);
 
 /** How a node has ended whose process is no child of the harness. */
 export const UNKNOWN_EXIT = 'an unknown exit status';

@@ -6,8 +6,8 @@ import type { WorldName } from './worlds.ts';
 /**
  * What a gate measures in one run, during the load phase only. Operations that overlap a time in which the harness itself was
  * late are left out, and counted as left out. About 1 % of operations hang on a fault for as long as it lasts, so latency during faults and
- * outside them are two figures. An operation is "outside" faults if it was never open while a fault was active, nor between the end of a
- * fault and the first successful write after it.
+ * outside them are two figures. An operation is "outside" faults if it was never open while a fault was active, nor during the recovery
+ * that followed. Percentiles are by nearest rank, and null if there are too few operations.
  */
 export interface RunFigures {
   /** Operations of the load that ended ok. */
@@ -23,15 +23,20 @@ export interface RunFigures {
   readonly duringFaults: {
     readonly answered: number;
     readonly asked: number;
-    /** Latency of the operations that ended `ok` and were not outside faults (99 % quantile, nearest rank); null if there are none. */
+    /** Latency of the operations that ended `ok` and were not outside faults (99th percentile). */
     readonly p99Ms: Ms | null;
+    readonly p99AtLeastMs?: Ms;
   };
   /** `okCount` by the length of the load. Absent in runs of earlier releases, like `p50Ms`. */
   readonly okPerSecond?: number;
   /** The median of the latencies that `p99Ms` is of. */
   readonly p50Ms?: Ms | null;
-  /** Latency of the operations that ended `ok` outside faults (99 % quantile, nearest rank); null if there are none. */
+  /** Latency of the operations that ended `ok` outside faults (99th percentile). */
   readonly p99Ms: Ms | null;
+  /** Only without `p99Ms`: what it would be if the missing operations took no time. */
+  readonly p99AtLeastMs?: Ms;
+  /** The number of operations on which `p99Ms` rests. Absent in runs of earlier releases. */
+  readonly settledCount?: number;
   /** The same of all operations that ended `ok`, for baselines of format 1. Absent in runs of earlier releases. */
   readonly overallP99Ms?: Ms | null;
   /**

@@ -19,7 +19,7 @@ export * from './deadline.ts';
 export * from './edn.ts';
 export * from './elections.ts';
 export * from './error.ts';
-export { ErrorScanner, rubyError, TRACEBACK, withoutColors } from './error-lines.ts';
+export { abortReport, ErrorScanner, rubyError, sanitizerReport, TRACEBACK, withoutColors } from './error-lines.ts';
 export * from './evidence.ts';
 export * from './extent.ts';
 export * from './failed-node.ts';

@@ -352,7 +352,10 @@ export interface PhasesPlan extends FieldsOfKeys<typeof phaseKeys> {
   readonly restartsHangsEarly?: true;
 }
 
-export type LimitsPlan = FieldsOfKeys<typeof limitKeys>;
+export type LimitsPlan = FieldsOfKeys<typeof limitKeys> & {
+  /** Set if the gate limits the latency outside faults. The load then ends with a time without faults. */
+  readonly endsCalmly?: true;
+};
 
 /** A schedule written by hand for one situation. Values that neither it nor the suite gives have their defaults. */
 export interface DirectedPlan {

@@ -261,9 +261,9 @@ export interface ServiceObservation {
   /** The names of the `sometimes` assertions of its nodes, so that campaigns also list those whose code never runs. */
   readonly sometimes?: readonly string[];
   /**
-   * A line of a node's log that matches one of these is a violation, even if the node goes on: `[/PANIC:/]`. A line that comes while the
-   * nodes are stopped at the end is only mentioned. So is one after the node's disk was damaged. After `failed-fsync` or `full-disk`,
-   * only a line that reports a memory error counts.
+   * A line of a node's log that matches one of these is a violation, even if the node goes on: `[/PANIC:/]`. A line that comes after the
+   * node's disk was damaged is only mentioned. After `failed-fsync` or `full-disk`, and while the nodes are stopped at the end, only a line
+   * that reports a memory error counts.
    */
   readonly logPatterns?: readonly RegExp[];
   /** A line that some node logs when a follower has caught up by a snapshot. On real processes, it can stand in for `installedSnapshots` of a status. */

@@ -44,3 +44,4 @@ export {
   upgrade,
 } from './schedules/index.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';
+export { type AskedTask, isTaskFailure } from './task-answers.ts';

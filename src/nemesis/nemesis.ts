@@ -37,6 +37,8 @@ import { ReplicaReports } from './replica-reports.ts';
 import { createSeenOperations } from './seen-operations.ts';
 import { isByLeader } from './service-fault.ts';
 import { Step, type StepContext } from './step.ts';
+import { resolveTarget } from './targets.ts';
+import { TaskAnswers } from './task-answers.ts';
 import { createTriggers } from './trigger.ts';
 
 export interface NemesisOptions {
@@ -93,6 +95,9 @@ export interface Nemesis {
   mayBeRemoved(node: NodeId): boolean;
   missingVoters(): MissingVoter[];
   readonly replicas: ReplicaReports;
+  readonly tasks: Pick<TaskAnswers, 'failing'>;
+  /** The nodes that a target like `leader` means now. */
+  resolve(target: string): readonly NodeId[];
   /** What the node has done to its FUSE disk so far, also in its starts. Empty on other disks. */
   fileOperationsOf(node: NodeId, done: (classes: readonly OperationClass[]) => void): void;
   /** Starts such a node before the heal phase. */
@@ -144,8 +149,10 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   let healing: Healing | undefined;
 
   const { keeper, lateNodes } = keepNodes(options, leaderships, steps, retryAll);
+  const tasks = new TaskAnswers(faults);
   const context: StepContext = {
     ...worldOfSteps(options, leaderships, keeper, steps),
+    noteAnswer: (kind, node, error) => tasks.note(kind, node, error, cluster.clock.now()),
     whenBegun(after, begun, never) {
       const earlier = steps.find(({ id }) => id === after);
       waiting.add(earlier, phaseAtMs, { begun, never });
@@ -184,6 +191,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     },
     ...rolesIn(leaderships, plan),
     ...nodesIn(context),
+    tasks,
     observe(observation) {
       context.replicas.observe(observation);
       const leadership = leaderships.ofNode(observation.node);
@@ -298,6 +306,10 @@ function nodesIn(context: StepContext) {
     mayBeRemoved: (node) => membership.mayBeRemoved(node),
     missingVoters: () => membership.missingVoters(),
     replicas,
+    resolve(target) {
+      const resolution = resolveTarget(target, context, 'resolve');
+      return 'ends' in resolution ? resolution.ends : [];
+    },
     fileOperationsOf: (node, done) => (disks.files === undefined ? done([]) : disks.files.classes([node], done, true)),
   } satisfies Partial<Nemesis>;
 }

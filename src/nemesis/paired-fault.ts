@@ -1,6 +1,6 @@
 /**
  * A step with `inPairs`: a task of the system is requested in rounds of a few pairs, whose requests overlap. Races between two
- * requests often have a window of microseconds, so only many pairs with varying gaps meet it. A refusal or an error proves nothing. A
+ * requests often have a window of microseconds, so only many pairs with varying gaps meet it. A refusal or an error proves nothing yet. A
  * request that gets no answer at all from a healthy cluster is recorded, and becomes a finding.
  */
 import { tooLate } from '../cluster/index.ts';
@@ -149,6 +149,7 @@ class PairedFault implements ActiveFault {
       this.#openCount -= 1;
       this.#counts[error === undefined ? 'done' : 'failed'] += 1;
       if (error === undefined) requestCosts.note(this.#step.kind, fromMs, clock.now());
+      if (cluster.boot(asked) === boot && cluster.state(asked) !== 'down') context.noteAnswer?.(this.#step.kind, asked, error);
       // A function of the module may have a shorter timeout of its own.
       const isUnanswered = error instanceof FaultlineError && error.code === tooLate && clock.now() - fromMs > answerMs - CALM_MS / 2;
       if (isUnanswered && cluster.boot(asked) === boot) this.#noteIfOwed(asked, fromMs);

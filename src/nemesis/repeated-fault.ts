@@ -87,7 +87,7 @@ export function createRepeatedFault(
   function send(chooseNode: () => NodeId | undefined): void {
     const node = chooseNode();
     if (node === undefined || cluster.state(node) !== 'up') return sendLater(chooseNode, 0);
-    const request = createServiceFault(`${id} (${kind})`, { begin, timeoutMs }, [node], { ...context, mayFail: () => true });
+    const request = createServiceFault({ id, kind }, { begin, timeoutMs }, [node], { ...context, mayFail: () => true });
     const fromMs = clock.now();
     openCount += 1;
     request.begin(() => {

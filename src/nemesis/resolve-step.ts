@@ -128,7 +128,7 @@ function createOnNodes(step: NodeStep, order: number, affected: readonly NodeId[
       const ofCluster = { id, kind, order, targets: affected, timeoutMs };
       if (own.purpose === 'membership') return createMemberFault(ofCluster, affected[0] ?? '', own, context);
       if (isControl(begin)) return createClusterFault(ofCluster, begin, isControl(end) ? end : undefined, context);
-      return createServiceFault(`${id} (${kind})`, { begin, end: isControl(end) ? undefined : end, timeoutMs }, affected, context);
+      return createServiceFault({ id, kind }, { begin, end: isControl(end) ? undefined : end, timeoutMs }, affected, context);
     }
     default:
       throw new TypeError(`Expected the kind ${step.kind} to say what it does to nodes (\`acts\`), got nothing.`);

@@ -62,6 +62,8 @@ export class ScenarioRunner {
   readonly cases: readonly ScenarioCase[];
   /** Why the faults ended early, or were rarer than usual. */
   readonly remarks: Set<string> = new Set();
+  /** From the beginning of each scenario until its recovery was checked, in order. Infinite until then. */
+  readonly unsettled: { readonly fromMs: Ms; toMs: Ms }[] = [];
   /** The time limit of the scenarios, since the load began. */
   endMs: Ms;
   /** The time that the checks around scenarios have taken. */
@@ -125,6 +127,7 @@ export class ScenarioRunner {
     const attempt: Attempt = { places: options.sharedBy ?? [nameOfPlace(place)], fromMs: this.#nowMs() };
     own.attempts.push(attempt);
     this.playing = scenario.name;
+    if (Number.isFinite(this.unsettled.at(-1)?.toMs ?? 0)) this.unsettled.push({ fromMs: attempt.fromMs, toMs: Number.POSITIVE_INFINITY });
     if (options.prelude !== undefined) yield* asScenario(scenario.name, options.prelude);
     yield* asScenario(scenario.name, snapshotsThroughout(own, this.run));
     const { clients, plan } = this.run;
@@ -204,7 +207,10 @@ export class ScenarioRunner {
   }
 
   *#recover({ faults, replicas }: CallResult): Script<boolean> {
-    if (replicas === undefined && faults.length === 0) return true;
+    if (replicas === undefined && faults.length === 0) {
+      this.#noteSettled();
+      return true;
+    }
     if (replicas === undefined) {
       yield* this.#check(awaitWork());
       yield* this.#check(this.#requireService());
@@ -214,8 +220,14 @@ export class ScenarioRunner {
       // The next election, snapshot or change of members would repair a node that stays behind.
       if (this.view.agenda.groups.includes('database')) yield* this.#check(demandCatchUp());
     }
+    this.#noteSettled();
     yield* this.#check(readBack());
     return true;
+  }
+
+  #noteSettled(): void {
+    const last = this.unsettled.at(-1);
+    if (last !== undefined) last.toMs = this.#nowMs();
   }
 
   /** The load shows a recovery at no cost. Only if it does not is it interrupted for probes, which have the whole deadline. */

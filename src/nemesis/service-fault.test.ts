@@ -13,7 +13,7 @@ function underway(refusesUntilMs: number) {
   const world = createTestWorld(['n1']);
   const failures: Error[] = [];
   const { clock } = world.cluster;
-  const fault = createServiceFault('f1 (stale)', { begin, end }, ['n1'], {
+  const fault = createServiceFault({ id: 'f1', kind: 'stale' }, { begin, end }, ['n1'], {
     cluster: {
       ...world.cluster,
       ask: (_node, probe, done) =>
@@ -45,7 +45,7 @@ describe('a fault that nodes begin and end on request', () => {
     const context = { clock, nodes: ['n1'], doomed: [], leader: () => undefined, failed: () => {} };
     const stateAfter = (code: string, ending: object = { end }, mayFail = false): string => {
       const error = new FaultlineError(code, 'not now');
-      const fault = createServiceFault('f1 (stale)', { begin, ...ending }, ['n1'], {
+      const fault = createServiceFault({ id: 'f1', kind: 'stale' }, { begin, ...ending }, ['n1'], {
         ...context,
         mayFail: () => mayFail,
         cluster: { ...world.cluster, ask: (_node, _probe, done) => done(error) },
@@ -73,7 +73,7 @@ describe('a fault that nodes begin and end on request', () => {
     ],
   ])('whose connection breaks while the node %s is %s', (_, state, inject) => {
     const { cluster, runUntil } = createTestWorld(['n1']);
-    const fault = createServiceFault('f1 (stale)', { begin }, ['n1'], {
+    const fault = createServiceFault({ id: 'f1', kind: 'stale' }, { begin }, ['n1'], {
       clock: cluster.clock,
       nodes: ['n1'],
       doomed: [],
@@ -93,7 +93,7 @@ describe('a fault that nodes begin and end on request', () => {
     const { clock } = world.cluster;
     const asked: number[] = [];
     let state: 'paused' | 'up' = 'up';
-    const fault = createServiceFault('f1 (stale)', { begin, end }, ['n1'], {
+    const fault = createServiceFault({ id: 'f1', kind: 'stale' }, { begin, end }, ['n1'], {
       clock,
       nodes: ['n1'],
       doomed: [],
@@ -144,7 +144,7 @@ function onSlowNode(takesMs: { begin: number; end: number }, options: { timeoutM
       if (!isLate) answer(name === 'begin' ? options.beginError : undefined);
     });
   };
-  const fault = createServiceFault('f1 (stale)', { begin, end, timeoutMs: options.timeoutMs }, ['n1'], {
+  const fault = createServiceFault({ id: 'f1', kind: 'stale' }, { begin, end, timeoutMs: options.timeoutMs }, ['n1'], {
     cluster: { ...cluster, ask, state: () => (isPaused ? 'paused' : 'up') },
     clock,
     nodes: ['n1'],
@@ -192,7 +192,7 @@ it.each([
   const failures: Error[] = [];
   const ask: Cluster['ask'] = (_node, _probe, answer, timeoutMs = 1000) =>
     void clock.timer(timeoutMs, () => answer(new FaultlineError(tooLate, 'No answer.')));
-  const fault = createServiceFault('f1 (stale)', { begin, end }, ['n1'], {
+  const fault = createServiceFault({ id: 'f1', kind: 'stale' }, { begin, end }, ['n1'], {
     cluster: { ...cluster, ask },
     clock,
     nodes: ['n1'],
@@ -216,7 +216,7 @@ function memberFault(beginAtMs: number, refusesUntilMs = 0, lastMs = Number.POSI
   const leader = () => (clock.now() > lastMs ? undefined : clock.now() < 1000 ? 'n1' : clock.now() < 1500 ? undefined : 'n2');
   const become = (wanted: readonly string[]): Request => ({ method: 'POST', path: '/members', body: wanted });
   const fault = createServiceFault(
-    'f1 (member)',
+    { id: 'f1', kind: 'member' },
     {
       begin: { reads: '/members', change: (node, now) => become((now as string[]).filter((member) => member !== node)) },
       end: {

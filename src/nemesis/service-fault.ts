@@ -47,6 +47,8 @@ export interface ServiceFaultContext {
   leader(service?: string): NodeId | undefined;
   /** Ends the run because a fault stays active: the rest of the run would prove nothing. */
   failed(error: Error): void;
+  /** Gets the result of each `begin` at a node that has not ended meanwhile. */
+  noteAnswer?(kind: string, node: NodeId, error: Error | undefined): void;
   /** Whether the plan has aimed another fault at this request, and so expects it to fail. */
   mayFail?(): boolean;
   /** Whether another of the system's own faults may keep this node from answering, although the node is up. */
@@ -62,11 +64,10 @@ interface FaultRequests {
 }
 
 /**
- * A fault that nodes begin and end on request. A node that restarted meanwhile no longer has it, unless the leader ends it. `title`: for
- * people.
+ * A fault that nodes begin and end on request. A node that restarted meanwhile no longer has it, unless the leader ends it.
  */
 export function createServiceFault(
-  title: string,
+  { id, kind }: { readonly id: string; readonly kind: string },
   { begin, end, timeoutMs }: FaultRequests,
   nodes: readonly NodeId[],
   context: ServiceFaultContext,
@@ -104,6 +105,7 @@ export function createServiceFault(
       done();
     };
     const answered = (error: Error | undefined, answer: Json = null): void => {
+      if (!hasEnded()) context.noteAnswer?.(kind, node, error);
       // A leader that gave no answer may nevertheless have done what it was asked for, and a paused node does it when it goes on.
       if (error === undefined || isByLeader(begin) || !(hasEnded() || hadNoEffect(error))) affected.add(node);
       if (error === undefined) {
@@ -147,7 +149,7 @@ export function createServiceFault(
   function endOn(node: NodeId, done: () => void): void {
     const giveUp = (what: string, cause: Error): void => {
       const advice = 'If the node only needs longer, give the fault a `timeoutMs`.';
-      const message = `${title} ${what} on ${node}, so nothing after it shows what the system does: ${cause.message} ${advice}`;
+      const message = `${id} (${kind}) ${what} on ${node}, so nothing after it shows what the system does: ${cause.message} ${advice}`;
       failed(new FaultlineError('fault-not-ended', message, { cause }));
     };
     const ended = (error?: Error): void => {

@@ -63,6 +63,7 @@ export {
 } from './plan/systems.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
 export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
+export { P99_OPERATIONS_MIN } from './record/latency.ts';
 export { stoppedOnViolation } from './record/load-watch.ts';
 export { withCurrentNextSteps } from './record/next-steps.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';

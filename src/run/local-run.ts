@@ -265,7 +265,7 @@ class LocalRun {
     this.#secrets.maskLogs(this.#writer.dir);
     this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
     const logTimeOf = (node: NodeId, line: number) => cluster?.logTimeOf(node, line);
-    this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, logTimeOf);
+    this.#record.logs.read(this.#writer.dir, nodesWithJobs(this.#options.plan.system), logTimeOf);
     const outcome = this.#system.withFailure({ ...result, goals: [...(result.goals ?? []), ...ofProcesses, ...this.#portGoals.values()] });
     const { history } = this.#record;
     const { remark } = this.#options;

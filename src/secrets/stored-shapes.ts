@@ -281,6 +281,7 @@ const failedNode: FieldsOf<FailedNode> = {
   why: 'data',
   logged: 'data',
   lastLines: 'data',
+  goesOn: 'own',
   logFile: 'word',
   expected: 'data',
 };
@@ -421,10 +422,12 @@ const scenario: FieldsOf<ScenarioResult> = {
 const figures: FieldsOf<RunFigures> = {
   okCount: 'own',
   varied: { hasOtherLoad: 'own', lateCopiesMs: 'own' },
-  duringFaults: { answered: 'own', asked: 'own', p99Ms: 'own' },
+  duringFaults: { answered: 'own', asked: 'own', p99Ms: 'own', p99AtLeastMs: 'own' },
   okPerSecond: 'own',
   p50Ms: 'own',
   p99Ms: 'own',
+  p99AtLeastMs: 'own',
+  settledCount: 'own',
   overallP99Ms: 'own',
   latencyMs: 'own',
   recovery: {

@@ -50,6 +50,8 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
   const known = knownBeside(system, builtIn);
   for (const [i, name] of (entry.checkers ?? []).entries())
     checkName('checker', name, known.checkers, [...pathOf('checkers'), i], problems);
+  const gate = entry.gate === undefined ? undefined : buildGate(expanded, file, problems);
+  const endsCalmly = gate?.p99Ms !== undefined || gate?.baseline?.named.includes('p99') === true;
   return {
     name: expanded.name,
     ...defined({ description: entry.description, world: entry.world }),
@@ -60,7 +62,10 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
     nemesis: buildNemesis(entry.nemesis, pathOf('nemesis'), system, known, problems),
     ...defined({ checkers: entry.checkers, consistency: entry.consistency }),
     ...(entry.traces === 'retain-on-failure' && { traces: entry.traces }),
-    limits: readKeys(limitKeys, entry.limits ?? {}, (key) => [...pathOf('limits'), key], problems),
+    limits: {
+      ...readKeys(limitKeys, entry.limits ?? {}, (key) => [...pathOf('limits'), key], problems),
+      ...(endsCalmly && { endsCalmly }),
+    },
     ...converted('seeds', entry.seeds, (seeds) => {
       const read = readSeeds(seeds);
       if (typeof read !== 'string') return read;
@@ -69,8 +74,7 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
     }),
     repeat: entry.repeat ?? 1,
     ...converted('expect', entry.expect, (expect) => buildExpectation(expect, pathOf('expect'), known, problems)),
-    ...(entry.gate === undefined ? {} : { gate: buildGate(expanded, file, problems) }),
-    ...defined({ place: expanded.place, known: entry.expect === undefined ? entry.known : undefined }),
+    ...defined({ gate, place: expanded.place, known: entry.expect === undefined ? entry.known : undefined }),
     ...openOf(entry),
     ...defined({ scenarios: buildScenarios(expanded, system, known, problems) }),
   };

@@ -344,7 +344,7 @@ const plan = z.strictObject({
   traces: z.exactOptional(z.literal('retain-on-failure')),
   known: z.exactOptional(knownSchema),
   checkers: z.array(name),
-  limits: z.strictObject(planShape(limitKeys)),
+  limits: z.strictObject({ ...planShape(limitKeys), endsCalmly: z.exactOptional(z.literal(true)) }),
   core: z.exactOptional(majorityPhaseSchema),
   simulation: z.exactOptional(simulationSchema),
 });

@@ -182,7 +182,9 @@ export class BaselineComparison {
       const measured = measuredOf(now?.[figure.key]);
       const stored = measuredOf(baseline?.[figure.key]);
       // A figure that neither side has (a suite without faults has no recovery) is not compared, unless the suite names it.
-      const isCompared = measured.length + stored.length > 0 || baseline === undefined || this.#limit.named.includes(figure.ratio);
+      // Whether a run has enough operations for a percentile may be a matter of luck, so that one needs both sides.
+      const hasFigures = figure.key === 'p99Ms' ? measured.length > 0 && stored.length > 0 : measured.length + stored.length > 0;
+      const isCompared = hasFigures || baseline === undefined || this.#limit.named.includes(figure.ratio);
       return isCompared ? [this.#undecidedIfOld(this.#compare(figure, measured, stored))] : [];
     });
   }

@@ -11,7 +11,7 @@ import {
   SometimesCounts,
 } from '../../core/index.ts';
 import { describeOccasion, describeUnsent, formatDuration, formatFigure, nameAssertions, plural } from '../../report/index.ts';
-import { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from '../../run/index.ts';
+import { describeCpu, formatShare, formatTime, isBusy, isPartOf, P99_OPERATIONS_MIN, whyPartial } from '../../run/index.ts';
 import { BaselineComparison } from './baseline.ts';
 
 /** The limits of one entry, updated run by run. Aborted and broken runs have no figures: only their outcome counts. */
@@ -95,8 +95,9 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         allowed: p99Ms,
         atLeast: false,
         format: formatTime,
-        whyUnmeasured: 'no operation ended ok outside faults',
-        measure: (figures) => figures.p99Ms,
+        whyUnmeasured: `fewer than ${P99_OPERATIONS_MIN} operations ended ok outside faults and recoveries`,
+        measure: (figures) => p99ToJudge(figures, p99Ms),
+        detail: ({ settledCount }) => (settledCount === undefined ? undefined : `of ${plural(settledCount, 'operation')}`),
       }),
     );
   if (p99DuringFaultsMs !== undefined)
@@ -106,8 +107,8 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         allowed: p99DuringFaultsMs,
         atLeast: false,
         format: formatTime,
-        whyUnmeasured: 'no operation ended ok during faults',
-        measure: ({ duringFaults }) => duringFaults.p99Ms,
+        whyUnmeasured: `fewer than ${P99_OPERATIONS_MIN} operations ended ok during faults`,
+        measure: ({ duringFaults }) => p99ToJudge(duringFaults, p99DuringFaultsMs),
         detail: describeUnsent,
       }),
     );
@@ -152,6 +153,11 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
       }),
     );
   return limits;
+}
+
+/** Too few operations prove no limit, but several slow ones can break it. */
+function p99ToJudge({ p99Ms, p99AtLeastMs = 0 }: Pick<RunFigures, 'p99Ms' | 'p99AtLeastMs'>, limitMs: number): number | null {
+  return p99Ms ?? (p99AtLeastMs > limitMs ? p99AtLeastMs : null);
 }
 
 /** A recovery that a known hang or crash has delayed can break the limit without that time, but proves it only with that time. */

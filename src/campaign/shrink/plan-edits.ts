@@ -78,10 +78,10 @@ export function moveReadBacks(plan: Plan, move: (timesMs: readonly Ms[]) => read
   return readBacksAtMs === undefined ? plan : { ...plan, load: { ...plan.load, readBacksAtMs: move(readBacksAtMs) } };
 }
 
-/** The plan with a load as long as that of its run, in place of `limits.minOk`, which would lengthen each shorter load again. */
-export function withoutMinOk(plan: Plan, history: readonly HistoryEvent[]): Plan {
-  const { minOk, ...limits } = plan.limits;
-  if (minOk === undefined) return plan;
+/** The plan with a load as long as that of its run, in place of the limits that would lengthen each shorter load again. */
+export function withoutLoadLimits(plan: Plan, history: readonly HistoryEvent[]): Plan {
+  const { minOk, endsCalmly, ...limits } = plan.limits;
+  if (minOk === undefined && endsCalmly === undefined) return plan;
   return withLoadUntil({ ...plan, limits }, timelineOf(history).lastInvokedMs);
 }
 

@@ -22,7 +22,7 @@ import { parsePlan } from '../../suite/index.ts';
 import { listRuns } from '../planned-runs.ts';
 import { runCampaign } from '../run-campaign.ts';
 import { allClassesOf, classesOfRun, describeClass, type FailureClass, findingsInClass } from './failure-class.ts';
-import { withoutMinOk, withoutSkippedMajorityPhase, withPhases, withReadBacks } from './plan-edits.ts';
+import { withoutLoadLimits, withoutSkippedMajorityPhase, withPhases, withReadBacks } from './plan-edits.ts';
 import { asShrunk, makePortable, withLoadCutAt } from './regression-plan.ts';
 import { type Candidate, type FailedRun, missesOf, moreDependable, RepeatedSearch } from './repeated-search.ts';
 import { withRoleInMajorityPhase, withRoles } from './roles.ts';
@@ -75,7 +75,10 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   if (failure === undefined || run === undefined) throw noViolation(stored, first.verdict);
   const led = { plan: stored, history: run.history, elections: electionsOf(run, stored, system) };
   // A run with its scenarios would put back each fault that the search removes.
-  const whole = withoutMinOk(withReadBacks(withoutSkippedMajorityPhase(withFixedFaults(stored), run.history), run.history), run.history);
+  const whole = withoutLoadLimits(
+    withReadBacks(withoutSkippedMajorityPhase(withFixedFaults(stored), run.history), run.history),
+    run.history,
+  );
   // A run that was stopped at its violation may have a time limit of hours.
   const { reason, durationMs } = first.verdict;
   const fixed = reason === undefined ? whole : withLoadCutAt(whole, STOPPED_LOAD_FACTOR * durationMs, run.history);

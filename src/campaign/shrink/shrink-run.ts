@@ -31,7 +31,7 @@ import { classOfRun, describeClass, type FailureClass, firstFindingInClass } fro
 import {
   reduceRoles,
   withExactTimes,
-  withoutMinOk,
+  withoutLoadLimits,
   withoutScriptExtension,
   withoutSkippedMajorityPhase,
   withPhases,
@@ -226,11 +226,11 @@ async function chooseStart(
 /** Repeats the run without its scenarios, which would put back each fault that the search removes. Undefined if it does not fail then. */
 async function runWithFixedSteps(dynamic: SimulatedRun, failure: FailureClass, systems: Systems): Promise<FailedSimulation | undefined> {
   const { plan, history } = dynamic;
-  if (plan.aims === undefined && plan.limits.minOk === undefined && plan.isShrunk !== true) return asFailed(dynamic, failure);
+  if (plan.aims === undefined && withoutLoadLimits(plan, history) === plan && plan.isShrunk !== true) return asFailed(dynamic, failure);
   // The stored times come first, because they are easier to read.
   for (const timed of plan.aims === undefined ? [plan] : [plan, withExactTimes(plan, history)]) {
     const fixed = withReadBacks(withoutSkippedMajorityPhase(withFixedFaults(timed), history), history);
-    const expansion = resolvePlan(withoutScriptExtension(withoutMinOk(fixed, history), history), systems);
+    const expansion = resolvePlan(withoutScriptExtension(withoutLoadLimits(fixed, history), history), systems);
     const failed = asFailed(await simulate(expansion), failure);
     if (failed !== undefined) return failed;
   }

@@ -4,7 +4,7 @@
  * during the faults. A crash in the log outweighs both. The declaration cannot tell a silent crash during a fault from a planned stop.
  */
 import { type Attachment, type Clock, ErrorScanner, explainCrash, type LogExplanation, type Ms, withoutColors } from '../../core/index.ts';
-import { uncaughtErrorIn } from '../local/index.ts';
+import { fatalErrorIn } from '../local/index.ts';
 
 /** A manager may act on a fault this long after its end. Patroni's lock lasts 30 s by default. */
 export const AFTER_FAULT_MS: Ms = 30_000;
@@ -16,8 +16,6 @@ const STOP_LINES_MAX = 100;
 /** The report of a crash is looked for in steps, before this many lines of the next process. */
 const NEXT_LINES_MAX = 1000;
 const REPORT_STEP_LINES = 30;
-/** The exit codes with which runtimes end after an uncaught error. The real one is not known. */
-const UNCAUGHT_EXIT_CODES = [1, 2, 101];
 
 /** Whether an end of a process may count as a planned stop. */
 export function allowsPlannedStops({ plannedRestarts, logs }: Attachment, stopPattern: RegExp | undefined): boolean {
@@ -146,8 +144,7 @@ export class PlannedStops {
     const lines = this.#linesAround(end);
     const scanner = new ErrorScanner();
     const isFatal = (line: string): boolean => scanner.next(line)?.isFatal === true || logPatterns.some((each) => line.search(each) >= 0);
-    const output = { lines, recentCount: lines.length, readSource: () => undefined };
-    return lines.some(isFatal) || UNCAUGHT_EXIT_CODES.some((exitCode) => uncaughtErrorIn({ ...output, exitCode }) !== undefined);
+    return lines.some(isFatal) || fatalErrorIn(lines, () => undefined) !== undefined;
   }
 
   /** The report of such a crash. It is found only near the end of a log, and the lines of the next process may follow it. */

@@ -251,7 +251,13 @@ export function closeParts(parts: ClusterParts, proxies: Proxies, ended: () => v
       note(error);
       closed();
     });
-  disks.calls.close(() => forAll([...localNodes.values()], closeNode, sweepAll));
+  disks.calls.close(() => closeNodes([...localNodes.values()]));
+
+  function closeNodes(left: readonly LocalNode[]): void {
+    if (left.length === 0) return sweepAll();
+    const next = nextToStop(left, parts);
+    forAll(next, closeNode, () => closeNodes(left.filter((localNode) => !next.includes(localNode))));
+  }
 
   function sweepAll(): void {
     callBack(sweepRun(runId, sharedMemory), (_, survivors = []) => closeRest(survivors));
@@ -277,6 +283,19 @@ export function closeParts(parts: ClusterParts, proxies: Proxies, ended: () => v
       done(failure);
     });
   }
+}
+
+/** A service stops before those that it needs or has dialled, or it would lose them while it stops. A cycle of them stops at once. */
+function nextToStop(left: readonly LocalNode[], { system, table }: ClusterParts): readonly LocalNode[] {
+  const links = table.used();
+  const uses = (from: NodeId, to: NodeId): boolean => {
+    const user = serviceOf(system, from);
+    const used = serviceOf(system, to);
+    const hasDialled = links.some((link) => link.from === from && link.to === to);
+    return user !== used && (hasDialled || user.layout.needs?.includes(used.name) === true);
+  };
+  const unused = left.filter(({ node }) => !left.some((other) => other.state() !== 'down' && uses(other.node, node)));
+  return unused.length === 0 ? left : unused;
 }
 
 function notSwept(pids: readonly number[]): FaultlineError {

@@ -12,6 +12,7 @@ export interface Drive {
   atFinish(end: () => void): void;
   /** The same for a connection, which is forgotten some time after it has closed. A long run opens millions. */
   closeAtFinish(connection: Pick<Connection, 'open' | 'close'>): void;
+  isOver(): boolean;
   /** Finishes `main` with this error, if it runs. */
   abandon(error: Error): void;
 }
@@ -67,6 +68,7 @@ export function createDrive(stopClock: () => void): Drive {
       older = [...older.filter(({ open }) => open), ...recent];
       recent = [];
     },
+    isOver: () => state === 'over',
     abandon: finish,
   };
 }

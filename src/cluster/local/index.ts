@@ -68,4 +68,4 @@ export {
 export { SharedMemory } from './shared-memory.ts';
 export { describeFailure, followShellCommand, runShellCommand, type ShellCommand, type ShellResult } from './shell-command.ts';
 export { findProgram, findSystemProgram, systemFolders } from './system-programs.ts';
-export { uncaughtErrorIn } from './uncaught-errors.ts';
+export { fatalErrorIn } from './uncaught-errors.ts';

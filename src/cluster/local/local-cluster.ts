@@ -16,8 +16,9 @@ import {
   type UsedImage,
 } from '../../core/index.ts';
 import type { Disks, Processes } from '../capabilities.ts';
-import { type Cluster, unknownNode } from '../cluster.ts';
+import { type Cluster, type ClusterObserver, type NodeDeath, unknownNode } from '../cluster.ts';
 import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } from './cluster-parts.ts';
+import { asLateCrash } from './crash-watch.ts';
 import { callBack } from './drive.ts';
 import { noGuard, startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
@@ -161,6 +162,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
   const { addresses, proxies, disks, observers } = open;
   const service = serviceOf(open.system, node);
   const readyTimeoutMs = open.readyTimeoutMsOf?.[service.name] ?? open.readyTimeoutMs;
+  const notify = (call: (observer: ClusterObserver) => void): void => [...observers].forEach(call);
   return {
     ...open,
     service,
@@ -212,18 +214,20 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       open.finished.add(node);
       // As with a job, what it has written to shared volumes is part of the set-up.
       disks.sync(node).catch(open.drive.abandon);
-      for (const observer of [...observers]) observer.finished?.(node);
+      notify((observer) => observer.finished?.(node));
     },
     died(death, isStarting) {
       const noCrash = whyNoCrash(death);
       if (noCrash !== undefined) return open.drive.abandon(noCrash);
       if (isStarting && disks.refused(node)) return;
-      for (const observer of [...observers])
-        observer.died?.({ ...death, ...(isStarting && { isStarting }), ...(disks.hasFailed(node) ? { diskFailed: true } : {}) });
+      const late = open.drive.isOver() ? asLateCrash(death, open.clock.now()) : undefined;
+      if (late !== undefined) return notify((observer) => observer.crashed?.(late));
+      const seen: NodeDeath = { ...death, ...(isStarting && { isStarting }), ...(disks.hasFailed(node) ? { diskFailed: true } : {}) };
+      notify((observer) => observer.died?.(seen));
     },
-    late(start) {
-      for (const observer of [...observers]) observer.late?.(start);
-    },
+    crashed: (crash) => notify((observer) => observer.crashed?.(crash)),
+    forced: (stop) => notify((observer) => observer.forced?.(stop)),
+    late: (start) => notify((observer) => observer.late?.(start)),
   };
 }
 

@@ -22,6 +22,7 @@ import {
   type StartOptions,
   tooLate,
 } from '../cluster.ts';
+import { CrashWatch } from './crash-watch.ts';
 import { CONTAINER_FAILED } from './machines.ts';
 import { buildBootCommand, type NodeContext, nodeFolders, prepareLaunch, spawnOptionsOf } from './node-context.ts';
 import { checkFree } from './ports.ts';
@@ -88,6 +89,7 @@ interface NodeRecord extends ReturnType<typeof createRefusals> {
   /** Set if the node ended by itself before it was ready. It is reported only if no other process uses the node's ports. */
   unreportedDeath?: NodeDeath | undefined;
   current?: NodePrograms | undefined;
+  crashWatch?: CrashWatch;
   ports?: Required<Listening> | undefined;
   /** Why the current process is expected to end. Undefined if it must not end. */
   ending?: 'kill' | 'stop' | undefined;
@@ -132,7 +134,8 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     stop: (graceMs, done) => stop(self, context.service.layout.life?.stopGraceMs ?? graceMs, done),
     close(graceMs, done) {
       self.closed = true;
-      stop(self, self.current?.command.pid1 === 'program' ? Math.min(graceMs, PID_1_LAST_GRACE_MS) : graceMs, done);
+      const isHurried = self.current?.command.pid1 === 'program' && graceMs > PID_1_LAST_GRACE_MS;
+      stop(self, isHurried ? PID_1_LAST_GRACE_MS : graceMs, done, isHurried);
     },
   };
 }
@@ -207,6 +210,7 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
   self.state = 'starting';
   self.ending = undefined;
   self.wasAskedToEnd = false;
+  self.crashWatch = watchCrashes(self, process);
   context.spawned?.(node);
   process.whenExited((exit) => exited(self, process, exit));
   const { listens } = command;
@@ -226,8 +230,10 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
     if (listening !== undefined) {
       self.ports = listening;
       self.state = 'up';
+      const pids = process.trees().flatMap(({ tree }) => tree.pids());
       // A node that crashes can no longer show what it had mapped.
-      for (const { tree } of process.trees()) sharedMemory?.note(tree.pids());
+      sharedMemory?.note(pids);
+      self.crashWatch?.ready(pids);
       if (self.wasReady && waitedMs > allowedMs) context.late(late(true));
       self.wasReady = true;
       done(undefined, { boot: ownBoot });
@@ -249,6 +255,17 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
   };
   if (context.stdio === undefined) awaitReady({ ...wait, ...place }, concluded);
   else context.stdio.attach({ ...wait, boot: self.boot }, (error) => concluded(error, error ? undefined : context.ports(node)));
+}
+
+function watchCrashes({ node, boot, context, shownLogFile }: NodeRecord, process: NodePrograms): CrashWatch {
+  const { clock, service } = context;
+  const mayThrow = (service.nodes.restart ?? 'no') !== 'no';
+  return new CrashWatch({
+    process,
+    clock,
+    mayThrow,
+    crashed: (crash) => context.crashed?.({ ...crash, node, boot, logFile: shownLogFile }),
+  });
 }
 
 function awaitJob({ node, context, shownLogFile }: NodeRecord, process: NodePrograms, done: Done): void {
@@ -338,6 +355,7 @@ function exited(self: NodeRecord, process: NodePrograms, exit: ProcessExit): voi
   self.ports = undefined;
   self.state = 'down';
   context.exited(node);
+  self.crashWatch?.exited(exit, byItself || neverUp);
   if (byItself && exit.how === 'exit code 0' && context.service.layout.life?.mayFinish === true) return context.finished?.();
   if (!byItself || neverUp) return;
   const [, exitCode] = /^exit code (\d+)/.exec(exit.how) ?? [];
@@ -359,6 +377,7 @@ function endProcess(self: NodeRecord, process: NodePrograms, done: Done): void {
     deadline.cancel();
     if (!late) done();
   });
+  self.crashWatch?.killing();
   process.kill();
   self.context.signalled?.('killed');
 }
@@ -389,20 +408,26 @@ function resume(self: NodeRecord, done: Done): void {
   });
 }
 
-function stop(self: NodeRecord, graceMs: Ms, done: Done): void {
+/** `isHurried`: the node gets less time than it may take. */
+function stop(self: NodeRecord, graceMs: Ms, done: Done, isHurried = false): void {
   const { service, clock, machines } = self.context;
   const process = self.current;
   if (self.abortSetUp !== undefined) return self.abortSetUp(done);
   if (process === undefined) return later(done);
   self.ending = 'stop';
   self.wasAskedToEnd = true;
-  const grace = new Deadline(clock, { ms: graceMs }).onExpiry(() => endProcess(self, process, done));
+  const signal = service.nodes.stopSignal ?? machines?.containerOf(self.node)?.stopSignal ?? 'SIGTERM';
+  const grace = new Deadline(clock, { ms: graceMs }).onExpiry(() => {
+    if (!isHurried && self.ending === 'stop') self.context.forced?.({ node: self.node, signal, graceMs });
+    endProcess(self, process, done);
+  });
   process.whenExited(() => {
     if (self.ending === 'kill') return;
     grace.cancel();
     done();
   });
-  process.askToEnd((service.nodes.stopSignal ?? machines?.containerOf(self.node)?.stopSignal ?? 'SIGTERM') as NodeJS.Signals);
+  self.crashWatch?.stopping(signal);
+  process.askToEnd(signal as NodeJS.Signals);
   process.resume();
   self.context.signalled?.('stopping');
 }

@@ -62,12 +62,25 @@ interface CrashLog {
   /** Masks secrets in a line. */
   readonly filter?: ((line: string) => string) | undefined;
   readonly logPatterns?: readonly RegExp[] | undefined;
+  /** Only so many of the last lines are searched. Default: all. */
+  readonly lineCount?: number;
 }
 
 /** The error of a program that has ended by itself, and whose part of the log begins at `offset`. */
-export function readCrash(file: string, offset: number, { filter = (line) => line, logPatterns }: CrashLog = {}): LogExplanation {
-  const lines = readTail(file, offset, CRASH_BYTES_MAX).map((line) => cut(filter(line)));
+export function readCrash(
+  file: string,
+  offset: number,
+  { filter = (line) => line, logPatterns, lineCount }: CrashLog = {},
+): LogExplanation {
+  const lines = readLastOf(file, offset, lineCount ?? Number.POSITIVE_INFINITY).map((line) => cut(filter(line)));
   return explainCrash(lines, { logPatterns });
+}
+
+/** So many of the last lines after `offset`, unfiltered. */
+export function readLastOf(file: string, offset: number, lineCount: number): string[] {
+  if (lineCount === 0) return [];
+  const tail = readTail(file, offset);
+  return (tail.length >= lineCount ? tail : readTail(file, offset, CRASH_BYTES_MAX)).slice(-lineCount);
 }
 
 /** The lines after `offset` in the last `bytesMax` of the log, unfiltered. */

@@ -16,7 +16,7 @@ import {
   type RunState,
 } from '../../core/index.ts';
 import type { Credentials } from '../../network/index.ts';
-import type { LateStart, NodeDeath, StartOptions } from '../cluster.ts';
+import type { ForcedStop, LateStart, NodeDeath, ProcessCrash, StartOptions } from '../cluster.ts';
 import type { AssertionFiles } from './assertion-files.ts';
 import type { BootIds } from './boot-ids.ts';
 import type { Guard } from './guard.ts';
@@ -82,6 +82,8 @@ export interface NodeContext {
   exited(node: NodeId): void;
   /** `isStarting`: it was not ready yet. */
   died(death: NodeDeath, isStarting: boolean): void;
+  crashed?(crash: ProcessCrash): void;
+  forced?(stop: ForcedStop): void;
   late(start: LateStart): void;
   /** Only for nodes on standard streams. */
   readonly stdio?: StdioNodes | undefined;

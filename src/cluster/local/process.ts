@@ -21,8 +21,8 @@ import {
 } from '../../core/index.ts';
 import type { UncaughtError } from '../cluster.ts';
 import { readSourceFile } from './error-handlers.ts';
-import { openLogPart, readCrash, readLastLines, readTail } from './log-file.ts';
-import { type LogLines, openLogPipe } from './log-pipe.ts';
+import { openLogPart, readCrash, readLastLines, readLastOf, readTail } from './log-file.ts';
+import { type LogLines, type LogPipe, openLogPipe } from './log-pipe.ts';
 import { accessibleWorkingFolder, type NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
 import { withBootId, withoutCapabilities } from './private-mounts.ts';
@@ -30,7 +30,7 @@ import { hasMark, isOfRun, MARK_VARIABLE, NODE_VARIABLE, newMark, ProcessTree, R
 import { isListening, readChildren, readStartTime } from './procfs.ts';
 import type { SharedMemory } from './shared-memory.ts';
 import { findProgram } from './system-programs.ts';
-import { uncaughtErrorIn } from './uncaught-errors.ts';
+import { fatalErrorIn, hasAskedDump, uncaughtErrorIn } from './uncaught-errors.ts';
 
 const LEFTOVERS_POLL_MS: Ms = 5;
 const DAEMON_POLL_MS: Ms = 100;
@@ -60,6 +60,7 @@ export interface NodeProcess {
   explain(): LogExplanation;
   /** To be called when it has just exited with this code. */
   uncaughtError(exitCode: number): UncaughtError | undefined;
+  outputSince(atMs: Ms): RecentOutput;
   /** Undefined while any of its processes lives. */
   exit(): ProcessExit | undefined;
   /** Sends SIGKILL until no process is left. */
@@ -68,6 +69,13 @@ export interface NodeProcess {
   askToEnd(signal: NodeJS.Signals): void;
   /** Calls back once all its processes have exited; at once if they already have. */
   whenExited(listener: (exit: ProcessExit) => void): void;
+}
+
+/** What the log says about a process that has ended meanwhile: see `fatalErrorIn`. */
+export interface RecentOutput {
+  uncaught(exitCode?: number): UncaughtError | undefined;
+  hasAskedDump(): boolean;
+  explain(): LogExplanation;
 }
 
 export interface ProcessExit {
@@ -228,15 +236,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
       const hasCrashed = hasEndedByItself && exited !== undefined;
       return hasCrashed ? readCrash(logFile, log.offset, options) : explainLog(readLastLines(logFile, log.offset, filter));
     },
-    uncaughtError(exitCode) {
-      logPipe?.drain();
-      const lines = readTail(logFile, log.offset);
-      const timedLines = logPipe === undefined ? undefined : options.logPipe?.lines;
-      const recentCount = timedLines?.countSince(clock.now() - REPORT_AGE_MAX_MS) ?? lines.length;
-      const readSource = (path: string) =>
-        command.image === undefined ? readSourceFile(resolve(cwd ?? user?.cwd ?? '.', path)) : undefined;
-      return uncaughtErrorIn({ lines, recentCount, exitCode, readSource });
-    },
+    ...uncaughtErrorsOf(options, { logPipe, offset: log.offset, cwd }),
     exit: () => exited,
     kill() {
       if (exited === undefined) kill();
@@ -247,6 +247,37 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
     whenExited(listener) {
       if (exited === undefined) listeners.push(listener);
       else listener(exited);
+    },
+  };
+}
+
+interface OwnLog {
+  readonly logPipe: LogPipe | undefined;
+  readonly offset: number;
+  /** The folder of the program's scripts. */
+  readonly cwd: string | undefined;
+}
+
+function uncaughtErrorsOf(options: SpawnOptions, { logPipe, offset, cwd }: OwnLog): Pick<NodeProcess, 'uncaughtError' | 'outputSince'> {
+  const { clock, command, logFile, user } = options;
+  const timedLines = logPipe === undefined ? undefined : options.logPipe?.lines;
+  const readSource = (path: string) => (command.image === undefined ? readSourceFile(resolve(cwd ?? user?.cwd ?? '.', path)) : undefined);
+  return {
+    uncaughtError(exitCode) {
+      logPipe?.drain();
+      const lines = readTail(logFile, offset);
+      const recentCount = timedLines?.countSince(clock.now() - REPORT_AGE_MAX_MS) ?? lines.length;
+      return uncaughtErrorIn({ lines, recentCount, exitCode, readSource });
+    },
+    outputSince(atMs) {
+      logPipe?.drain();
+      const lineCount = timedLines?.countSince(atMs) ?? 0;
+      const lines = readLastOf(logFile, offset, lineCount);
+      return {
+        uncaught: (exitCode) => fatalErrorIn(lines, readSource, exitCode),
+        hasAskedDump: () => hasAskedDump(lines),
+        explain: () => readCrash(logFile, offset, { ...options, lineCount }),
+      };
     },
   };
 }

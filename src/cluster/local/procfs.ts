@@ -33,14 +33,21 @@ export interface ProcessEntry {
 
 /** All processes of the machine, without the kernel's threads, which are often the majority. Empty if there is no /proc. */
 export function readProcesses(): ProcessEntry[] {
-  return listNumbers('/proc').flatMap((pid) => {
-    const fields = fieldsAfterName(`/proc/${pid}/stat`);
-    if (fields === undefined) return [];
-    const field = (number: number): string => fields[number - firstFieldAfterName] ?? '';
-    if ((Number(field(flagsField)) & PF_KTHREAD) !== 0) return [];
-    const [parent = 0, group = 0, session = 0] = [parentField, groupField, sessionField].map(field).map(Number);
-    return [{ pid, parent, group, session, startTime: field(startTimeField), isZombie: isGone(field(firstFieldAfterName)) }];
-  });
+  return listPids().flatMap((pid) => readProcess(pid) ?? []);
+}
+
+export function listPids(): number[] {
+  return listNumbers('/proc');
+}
+
+/** Undefined if there is no such process, or if it is a thread of the kernel. */
+export function readProcess(pid: number): ProcessEntry | undefined {
+  const fields = fieldsAfterName(`/proc/${pid}/stat`);
+  if (fields === undefined) return undefined;
+  const field = (number: number): string => fields[number - firstFieldAfterName] ?? '';
+  if ((Number(field(flagsField)) & PF_KTHREAD) !== 0) return undefined;
+  const [parent = 0, group = 0, session = 0] = [parentField, groupField, sessionField].map(field).map(Number);
+  return { pid, parent, group, session, startTime: field(startTimeField), isZombie: isGone(field(firstFieldAfterName)) };
 }
 
 /** A variable of the environment with which the process started its program, unless the program has overwritten that memory. */

@@ -1,4 +1,4 @@
-import type { Done, LaunchCommand, Ms, NodeCommand, Program, Timer } from '../../core/index.ts';
+import { crashSignals, type Done, type LaunchCommand, type Ms, type NodeCommand, type Program, type Timer } from '../../core/index.ts';
 import type { Guard } from './guard.ts';
 import { locateProgram, type NodeProcess, type ProcessExit, type SpawnOptions, spawnProcess } from './process.ts';
 import { continueTree, type NamedTree, stopTrees } from './process-tree.ts';
@@ -66,6 +66,7 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
     lastLines: own.lastLines,
     explain: () => (endedFirst ?? own).explain(),
     uncaughtError: own.uncaughtError,
+    outputSince: own.outputSince,
     pipes: own.pipes,
     trees,
     controls: Object.fromEntries(Object.keys(commands).map((program) => [program, controlOf(program)])),
@@ -103,7 +104,8 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
       guard.ended(process.pid);
       if (!isEnding && (restarts.has(program) || supervise(program, exit))) return;
       if (!isEnding) endedFirst ??= process;
-      first ??= program === name ? exit : { ...exit, how: `${exit.how} of its ${program}` };
+      const hasCrashedInStop = isEnding && crashSignals.has(exit.signal ?? '');
+      if (first === undefined || hasCrashedInStop) first = program === name ? exit : { ...exit, how: `${exit.how} of its ${program}` };
       // Without one of its programs a node no longer serves, so the rest is killed. After SIGTERM, the rest may take its time to end.
       if (!isEnding) for (const other of running.values()) other.kill();
       concludeIfAllEnded(exit);

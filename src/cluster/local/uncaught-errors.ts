@@ -3,7 +3,7 @@
  * A program that gives up often logs an error with its stack, so only the report of the runtime
  * itself counts. Each rule here is tested against its real runtime.
  */
-import { rubyError, TRACEBACK, withoutColors } from '../../core/index.ts';
+import { abortReport, rubyError, TRACEBACK, withoutColors } from '../../core/index.ts';
 import type { UncaughtError } from '../cluster.ts';
 import { type Printer, printerOfBacktrace, printerOfTraceback } from './error-handlers.ts';
 import type { ReadSource } from './python-classes.ts';
@@ -46,7 +46,34 @@ export function uncaughtErrorIn({ lines: whole, recentCount, exitCode, readSourc
     const printedCount = lines.filter((line) => line === ambiguousLine).length;
     return isLast && printedCount <= PRINTED_MAX ? 'certain' : 'possible';
   };
-  const judged = finders.flatMap((find) => find(lines, exitCode, readSource) ?? []).map(judge);
+  return mostCertain(finders.flatMap((find) => find(lines, exitCode, readSource) ?? []).map(judge));
+}
+
+/** The exit codes with which runtimes end after an uncaught error. */
+const UNCAUGHT_EXIT_CODES = [1, 2, 101];
+/** Python and Ruby turn a signal into an exception. */
+const signalException = /^KeyboardInterrupt\b|\((?:Interrupt|SignalException)\)$/;
+
+/**
+ * Whether these lines, which were written around the end of a process, have its runtime's report of a fatal error. A report that a signal
+ * has asked for is none. Without `exitCode`, the exit status is not known.
+ */
+export function fatalErrorIn(written: readonly string[], readSource: ReadSource, exitCode?: number): UncaughtError | undefined {
+  if (hasAskedDump(written)) return undefined;
+  const plain = written.map((line) => withoutColors(line).trimEnd());
+  const lines = plain.slice(plain.findLastIndex((line) => signalException.test(line)) + 1);
+  if (exitCode === undefined && lines.some((line) => abortReport.test(line))) return 'certain';
+  const output = { lines, recentCount: lines.length, readSource };
+  const exitCodes = exitCode === undefined ? UNCAUGHT_EXIT_CODES : [exitCode];
+  return mostCertain(exitCodes.map((code) => uncaughtErrorIn({ ...output, exitCode: code })));
+}
+
+/** Go answers SIGQUIT with the stacks of its goroutines, and may then abort. */
+export function hasAskedDump(lines: readonly string[]): boolean {
+  return lines.some((line) => line.startsWith('SIGQUIT: '));
+}
+
+function mostCertain(judged: readonly (UncaughtError | undefined)[]): UncaughtError | undefined {
   return judged.includes('certain') ? 'certain' : judged.find((each) => each !== undefined);
 }
 

@@ -8,7 +8,7 @@ const FAILED_NODES_MAX = 3;
 
 export const crash: EvidenceKind<FailedNode> = {
   type: 'crash',
-  parse({ node, what, why, logged, lastLines, logFile }) {
+  parse({ node, what, why, logged, lastLines, goesOn, logFile }) {
     if (typeof node !== 'string' || typeof what !== 'string' || !Array.isArray(lastLines)) return undefined;
     return {
       node,
@@ -16,6 +16,7 @@ export const crash: EvidenceKind<FailedNode> = {
       lastLines: lastLines.filter((line: Json) => typeof line === 'string'),
       ...(typeof why === 'string' ? { why } : {}),
       ...(typeof logged === 'string' ? { logged } : {}),
+      ...(goesOn === true && { goesOn }),
       ...(typeof logFile === 'string' ? { logFile } : {}),
     };
   },

@@ -117,9 +117,9 @@ export function describeLoadFigures({ ops, figures, faults }: Pick<RunSummary, '
 
 /** The latency outside faults is that of the gate's `p99`. The downtime tells more about the time of the faults. */
 function describeLatency({ p50Ms = null, p99Ms, duringFaults }: RunFigures, hadFaults: boolean): string | undefined {
-  if (p99Ms === null) return duringFaults.p99Ms === null ? undefined : `under faults p99 ${formatMs(duringFaults.p99Ms)}`;
-  const median = p50Ms === null ? '' : `p50 ${formatMs(p50Ms)}, `;
-  return `${hadFaults ? 'between faults ' : ''}${median}p99 ${formatMs(p99Ms)}`;
+  const percentiles = [...(p50Ms === null ? [] : [`p50 ${formatMs(p50Ms)}`]), ...(p99Ms === null ? [] : [`p99 ${formatMs(p99Ms)}`])];
+  if (percentiles.length > 0) return `${hadFaults ? 'between faults ' : ''}${percentiles.join(', ')}`;
+  return duringFaults.p99Ms === null ? undefined : `under faults p99 ${formatMs(duringFaults.p99Ms)}`;
 }
 
 function describe({ headline, firstRun, runCount = 1 }: Listed): string {

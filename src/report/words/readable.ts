@@ -136,12 +136,13 @@ export function explainFailure({
  */
 export function failedNodeLines({ failedNodes = [] }: { readonly failedNodes?: readonly FailedNode[] }, linesMax?: number): string[] {
   return failedNodes.flatMap((failed, i) => {
-    const { node, what, lastLines, logFile } = failed;
+    const { node, what, lastLines, goesOn, logFile } = failed;
     if (lastLines.length === 0) return logFile === undefined ? [] : [`${node} ${what}, and wrote nothing to its log.`];
     const file = logFile === undefined || linesMax !== undefined ? '' : ` (full log: ${logFile})`;
     const same = failedNodes.slice(0, i).find((other) => other.lastLines.join() === lastLines.join());
-    if (same !== undefined) return [`${node} ${what}. Its log ends like that of ${same.node}${file}.`];
+    if (same !== undefined)
+      return [`${node} ${what}. Its log ${goesOn ? 'has the same lines as' : 'ends like'} that of ${same.node}${file}.`];
     const shown = linesWithError(failed, linesMax ?? lastLines.length);
-    return [`${node} ${what}. The log of ${node} ends${file}:`, ...shown.map((line) => `  ${line}`)];
+    return [`${node} ${what}. The log of ${node} ${goesOn ? 'has' : 'ends'}${file}:`, ...shown.map((line) => `  ${line}`)];
   });
 }

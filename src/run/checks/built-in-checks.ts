@@ -28,7 +28,16 @@ export const builtInChecks: readonly BuiltInCheck[] = [
   {
     name: 'liveness',
     findingNames: {
-      rules: ['core-restless', 'core-stuck', 'no-convergence', 'no-answer', 'did-not-come-back', 'no-recovery', 'task-unanswered'],
+      rules: [
+        'core-restless',
+        'core-stuck',
+        'no-convergence',
+        'no-answer',
+        'did-not-come-back',
+        'no-recovery',
+        'task-unanswered',
+        'task-failed',
+      ],
       anomalies: ['liveness violated'],
     },
     description: 'After the heal, all nodes converge and answer; in the majority phase, a majority serves without the other nodes.',
@@ -36,7 +45,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       property:
         'After every fault has ended and every stopped node was started again, the nodes become ready, satisfy `converged` within a bound, and serve clients. In a majority phase, a majority must serve without the other nodes, twice, and must not keep replacing its leader.',
       broken:
-        'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve, a task in `overlapping-tasks` that a healthy cluster never answers.',
+        'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve, a task in `overlapping-tasks` that a healthy cluster never answers, a task that keeps failing after the recovery.',
       cannotSee:
         "What happens after the bounds. Real processes get [extra time](../concepts.md) to restart and converge; if they need it, the report says `slow`. Time in which the harness stood still does not count. A finding is inconclusive if the run was [starved](../concepts.md#starved-runs) after its load, or if it rests on an exception in a module's `status`. Without final reads, a node that stops answering clients is at most inconclusive.",
       from: "TigerBeetle's VOPR, which heals a core only and asks it to converge: a livelock under a lasting one-way partition does not show where every fault ends.",
@@ -44,14 +53,15 @@ export const builtInChecks: readonly BuiltInCheck[] = [
   },
   {
     name: 'crashes',
-    findingNames: { rules: ['node-died', 'log-pattern'] },
-    description: 'No node ends by itself, or logs a line that its system declares fatal.',
+    findingNames: { rules: ['node-died', 'died-in-stop', 'process-died', 'log-pattern', 'sanitizer-report'] },
+    description: 'No node ends by itself, crashes while it stops or below a supervisor, or logs a fatal line.',
     about: {
-      property: "No process of a node ends unless the harness ended it, and no line of a log matches one of the system's `logPatterns`.",
+      property:
+        "No node ends unless the harness ended it, and [none of its processes crashes](../guides/your-system.md#logs), even during an orderly stop. No log has the report of a race detector or a sanitizer, or a line that matches one of the system's `logPatterns`.",
       broken:
         'A crash. The finding has the exit code or signal, the error from the log of that start with the lines around it, and the last faults that changed its files.',
       cannotSee:
-        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Nor is an exit that `restart` or [the rules for applications](../guides/applications.md#rules-for-every-application) allow. Panics and stack traces that no pattern matches are no violation, and [`logPatterns`](module.md#roles-traces-and-logs) excuses some lines that match. A process that hangs is left to `liveness`.',
+        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Nor is an exit that `restart` or [the rules for applications](../guides/applications.md#rules-for-every-application) allow. Panics and stack traces that their process survives are no violation unless a pattern matches them, and [`logPatterns`](module.md#roles-traces-and-logs) excuses some lines that match. A process that hangs is left to `liveness`.',
       from: "Jepsen's log-file-pattern checkers, which look for panics in the logs.",
     },
   },

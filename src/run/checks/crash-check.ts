@@ -43,13 +43,13 @@ export interface Crash extends NodeDeath, CrashReach {
 
 /**
  * One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result.
- * `logged`: the findings of `LogCheck`, which follow. `plan`: for services, which often crash with their connections.
+ * `others`: the findings of `ProcessCrashes` and `LogCheck`, which follow. `plan`: for services, which often crash with their connections.
  */
 export function checkCrashes(
   deaths: readonly Crash[],
   faults: readonly FaultReport[],
   history: History,
-  logged: readonly Finding[] = [],
+  others: readonly Finding[] = [],
   plan?: Plan,
 ): CheckerResult {
   const described = new Set<string>();
@@ -95,9 +95,9 @@ export function checkCrashes(
       evidence: { type: 'crash', ...failed, ...defined({ event: died?.index, dependents, isTolerated }) } satisfies CrashEvidence,
     };
   });
-  if (findings.length + logged.length === 0) return { verdict: 'valid', findings };
-  const reasons = [...[...described].map((description) => `${description}.`), ...logged.slice(0, 1).map(({ message }) => message)];
-  return { verdict: 'invalid', reason: reasons.join(' '), findings: [...findings, ...logged] };
+  if (findings.length + others.length === 0) return { verdict: 'valid', findings };
+  const reasons = [...[...described].map((description) => `${description}.`), ...others.slice(0, 1).map(({ message }) => message)];
+  return { verdict: 'invalid', reason: reasons.join(' '), findings: [...findings, ...others] };
 }
 
 /** An exit that may have been a crash is no pass. `exit`: a sentence about it. */

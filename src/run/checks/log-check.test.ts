@@ -9,7 +9,19 @@ function checked(log: string, { patterns = [] as RegExp[], faults = [] as FaultR
   return check.conclude({ faults, history, failed: [{ node: 'n2', lastLines }], dir: undefined });
 }
 
-const reports: readonly (readonly [language: string, quoted: string, log: string])[] = [
+type Report = readonly [language: string, quoted: string, log: string];
+
+const ofSanitizers: readonly Report[] = [
+  [
+    'AddressSanitizer',
+    '==71==ERROR: AddressSanitizer: heap-use-after-free on address 0x602',
+    `%\n${'READ of size 4\n    #0 0x55 in main\n'.repeat(20)}==71==ABORTING`,
+  ],
+  ['ThreadSanitizer', 'WARNING: ThreadSanitizer: data race (pid=71)', '%\n  Write of size 4 at 0x7b by thread T1:'],
+  ['UBSan', 'log.c:7:12: runtime error: signed integer overflow', '%'],
+];
+
+const reports: readonly Report[] = [
   ['Go', 'panic: assignment to entry in nil map', '%\n\ngoroutine 7 [running]:\nmain.apply()\n\t/src/main.go:12 +0x1d'],
   ['Go, fatal', 'fatal error: concurrent map writes', '%\n\ngoroutine 9 [running]:'],
   [
@@ -19,12 +31,6 @@ const reports: readonly (readonly [language: string, quoted: string, log: string
   ],
   ['C', "server: log.c:41: append: Assertion `n > 0' failed.", '%\nAborted (core dumped)'],
   ['C++', "terminate called after throwing an instance of 'std::out_of_range'", '%\n  what():  vector'],
-  [
-    'a sanitizer',
-    '==71==ERROR: AddressSanitizer: heap-use-after-free on address 0x602',
-    `%\n${'READ of size 4\n    #0 0x55 in main\n'.repeat(20)}==71==ABORTING`,
-  ],
-  ['UBSan', 'log.c:7:12: runtime error: signed integer overflow', '%'],
   ['Java', 'Exception in thread "main" java.lang.IllegalStateException: gap', '%\n\tat Log.append(Log.java:9)'],
   ['Java, logged', 'java.lang.NullPointerException: no leader', '%\n\tat Log.append(Log.java:9)'],
   ['Erlang', '=CRASH REPORT==== 1-Jan-2026::10:00:00.1 ===', '%\n    initial call: queue:init/1'],
@@ -46,7 +52,22 @@ describe('errors in a log', () => {
     expect(remarks[0]).toContain('(logs/n2.log)');
   });
 
-  it.each(reports)('of %s are the reason of a crash', (_, quoted, log) => {
+  it.each(ofSanitizers)('of %s are findings, also on a failed disk and in the last stop', (_, quoted, log) => {
+    const faults: FaultReport[] = [{ id: 'f1', kind: 'bit-rot', target: ['n2'], state: 'in-force', beganAtMs: 0 }];
+    const { findings } = checked(`starting\n${log.replace('%', quoted)}`, { faults, stopMs: 1500 });
+    expect(findings).toMatchObject([{ rule: 'sanitizer-report', evidence: { why: quoted } }]);
+  });
+
+  it('are no findings if they only look like the report of a sanitizer', () => {
+    const log = [
+      '==71==WARNING: AddressSanitizer failed to allocate 0x1000 bytes',
+      'rules.star:7:12: runtime error: division by zero',
+      'WARNING: DATA RACE detection is off',
+    ];
+    expect(checked(log.join('\n')).findings).toEqual([]);
+  });
+
+  it.each([...reports, ...ofSanitizers])('of %s are the reason of a crash', (_, quoted, log) => {
     expect(explainLog(`starting\n${log.replace('%', quoted)}`.split('\n')).why).toBe(quoted);
   });
 
@@ -105,6 +126,10 @@ describe('a declared pattern', () => {
       expect([countAfter('full-disk'), countAfter('failed-fsync'), countAfter('bit-rot')]).toEqual([1, 1, 0]);
     },
   );
+
+  it('is a finding in the last stop if it reports the use of invalid memory', () => {
+    expect(checked('ok\nwas terminated by signal 11', { patterns: [/signal/], stopMs: 1500 }).findings).toHaveLength(1);
+  });
 
   it('is a finding although an excused line differs from it only in its signal', () => {
     const run = { patterns: [/signal/], faults: fault('full-disk', 'n2', 500) };

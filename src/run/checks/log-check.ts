@@ -1,7 +1,8 @@
 /**
  * Searches the nodes' logs for errors that did not end the node's first process, as when a supervisor restarts its server. A line that
- * matches one of the system's `logPatterns` is a violation, as with Jepsen's `log-file-pattern`. The usual panics, failed assertions and
- * stack traces are only mentioned: whether they are harmless is not known.
+ * matches one of the system's `logPatterns` is a violation, as with Jepsen's `log-file-pattern`. So is the report of a race detector or
+ * a sanitizer: whoever has built the program that way wants to know. The usual panics, failed assertions and stack traces are only
+ * mentioned: whether they are harmless is not known.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import {
   type CrashEvidence,
   defined,
   ErrorScanner,
+  type FailedNode,
   type FaultReport,
   type Finding,
   faultKindOf,
@@ -19,6 +21,8 @@ import {
   type Ms,
   type NodeId,
   restartedByControl,
+  sanitizerReport,
+  USEFUL_LINES_MAX,
   withoutColors,
 } from '../../core/index.ts';
 import { formatSeconds } from '../../report/index.ts';
@@ -38,7 +42,9 @@ interface Message {
   readonly text: string;
   readonly atMs: Ms | undefined;
   readonly line: number | undefined;
-  /** The declared pattern that it matches. */
+  /** The line, and for the report of a sanitizer the next ones. */
+  readonly lines: string[];
+  /** The declared pattern that it matches, or `sanitizerReport`. */
   readonly pattern: RegExp | undefined;
   /** Whether such a line usually ends a process. */
   readonly isFatal: boolean;
@@ -61,6 +67,8 @@ export class LogCheck {
   readonly #snapshotPatternOf: (node: NodeId) => RegExp | undefined;
   readonly #patternsOf: (node: NodeId) => readonly RegExp[];
   readonly #scanners = new Map<NodeId, ErrorScanner>();
+  /** The lines of each node's latest report of a sanitizer, which may go on. */
+  readonly #reports = new Map<NodeId, string[]>();
   readonly #matched = new Map<string, Message>();
   readonly #others = new Map<string, Message>();
 
@@ -101,11 +109,11 @@ export class LogCheck {
     const findings: Finding[] = [];
     const mentions: string[] = [];
     for (const message of [...this.#matched.values()].filter(isNew)) {
-      const excuse = excuseOf(message, run);
-      if (excuse === undefined) findings.push(logPatternFinding(message, run));
+      const excuse = message.pattern === sanitizerReport ? undefined : excuseOf(message, run);
+      if (excuse === undefined) findings.push(findingOf(message, run));
       else mentions.push(`${mention(message)}, which is no violation ${excuse}`);
     }
-    // Services are stopped all at once, so each loses what it needs.
+    // A service may log the loss of its callers, or of a dependency that was stopped with it.
     const isExpected = (message: Message): boolean =>
       run.hasSeveralServices === true && excuseOf(message, { ...run, faults: [] }) !== undefined;
     const others = [...this.#others.values()]
@@ -122,18 +130,23 @@ export class LogCheck {
   #scan(node: NodeId, whole: string, number: number | undefined, timeOf: (line: number) => Ms | undefined): void {
     const text = withoutColors(whole.slice(0, SEARCHED_CHARS_MAX)).trimEnd();
     if (this.#isSnapshotLine(node, whole)) this.#noteSnapshotLine(node, timeOf(number ?? 0));
-    const pattern = this.#patternsOf(node).find((each) => each.test(text));
+    const report = this.#reports.get(node);
+    if (report !== undefined && report.length < USEFUL_LINES_MAX) report.push(brief(text, QUOTED_CHARS_MAX));
+    const pattern = this.#patternsOf(node).find((each) => each.test(text)) ?? (sanitizerReport.test(text) ? sanitizerReport : undefined);
     const error = getOrInsert(this.#scanners, node, () => new ErrorScanner()).next(pattern === undefined ? text : '');
     const found = pattern === undefined ? error : { text, isFatal: true, linesBack: 0 };
     if (found === undefined) return;
     const messages = pattern === undefined ? this.#others : this.#matched;
     // The number of a signal decides whether a failed disk excuses the line.
-    const key = `${node} ${memoryError.test(found.text)} ${found.text.replace(/(?:0x)?[\da-f]*\d[\da-f]*/gi, '0')}`;
+    const key = `${node} ${memoryError.test(found.text)} ${withoutNumbers(found.text)}`;
     const known = messages.get(key);
     if (known !== undefined) known.count += 1;
     else if (messages.size < MESSAGES_MAX || (found.isFatal && messages.size < 2 * MESSAGES_MAX)) {
       const line = number === undefined ? undefined : number - found.linesBack;
-      messages.set(key, { node, text: found.text.trim(), atMs: timeOf(line ?? 0), line, pattern, isFatal: found.isFatal, count: 1 });
+      const first = found.text.trim();
+      const lines = [brief(first, QUOTED_CHARS_MAX)];
+      messages.set(key, { node, text: first, lines, atMs: timeOf(line ?? 0), line, pattern, isFatal: found.isFatal, count: 1 });
+      if (pattern === sanitizerReport) this.#reports.set(node, lines);
     }
   }
 
@@ -147,6 +160,11 @@ export class LogCheck {
   }
 }
 
+/** Equal for errors that differ only in their numbers and addresses. */
+export function withoutNumbers(text: string): string {
+  return text.replace(/(?:0x)?[\da-f]*\d[\da-f]*/gi, '0');
+}
+
 /** A message may join two lines, and a last line may be cut. */
 function isQuotedIn(text: string, lastLine: string): boolean {
   const line = withoutColors(lastLine).trim().slice(0, QUOTED_CHARS_MAX);
@@ -156,11 +174,24 @@ function isQuotedIn(text: string, lastLine: string): boolean {
 /** The use of invalid memory, which is never a deliberate stop. */
 const memoryError = /^panic: runtime error: |\bSIGSEGV\b|\bsignal:? 11\b|Segmentation fault|AddressSanitizer/;
 
-/**
- * A server is right to stop on a disk that fails, but not to use invalid memory because a call has returned an error. The stop of all nodes
- * at the end is no part of the test.
- */
-function excuseOf({ node, text, atMs = Number.POSITIVE_INFINITY }: Message, { faults, history }: LoggedRun): string | undefined {
+/** During the stop at the end, a node loses its clients and its peers. A declared pattern may name what it says about that. */
+function excuseOf(message: Message, run: LoggedRun): string | undefined {
+  const { text, atMs } = message;
+  const isInLastStop = atMs !== undefined && atMs > (lastStopMs(run.history) ?? Number.POSITIVE_INFINITY);
+  return excuseOfError(message, run) ?? (isInLastStop && !memoryError.test(text) ? 'while the nodes are stopped at the end' : undefined);
+}
+
+/** When the last phase began. Undefined if the run did not get there. */
+export function lastStopMs(history: History): Ms | undefined {
+  const stop = history.findLast(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'stop');
+  return stop === undefined ? undefined : stop.time / 1e6;
+}
+
+/** A server is right to stop on a disk that fails, but not to use invalid memory because a call has returned an error. */
+export function excuseOfError(
+  { node, text, atMs = Number.POSITIVE_INFINITY }: Pick<Message, 'node' | 'text' | 'atMs'>,
+  { faults, history }: Pick<LoggedRun, 'faults' | 'history'>,
+): string | undefined {
   const fault = faults.find(
     ({ kind, target, beganAtMs = Number.POSITIVE_INFINITY }) =>
       ((faultKindOf(kind)?.failsDiskCalls === true && !memoryError.test(text)) || faultKindOf(kind)?.damagesDisk === true) &&
@@ -169,25 +200,30 @@ function excuseOf({ node, text, atMs = Number.POSITIVE_INFINITY }: Message, { fa
   );
   if (fault !== undefined) return `after the ${fault.kind} (${fault.id})`;
   const restart = history.find((event) => restartedByControl(event) !== undefined);
-  if (restart !== undefined && Number.isFinite(atMs) && atMs > restart.time / 1e6) return 'after the restart of a control';
-  const stop = history.findLast(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'stop');
-  return stop !== undefined && Number.isFinite(atMs) && atMs > stop.time / 1e6 ? 'while the nodes are stopped at the end' : undefined;
+  return restart !== undefined && Number.isFinite(atMs) && atMs > restart.time / 1e6 ? 'after the restart of a control' : undefined;
 }
 
 /** A fault may act this long before its beginning is recorded. */
 const FAULT_PROOF_MS: Ms = 250;
 
-function logPatternFinding(message: Message, { dir, history }: LoggedRun): Finding {
-  const { node, text, pattern, atMs } = message;
+function findingOf(message: Message, { dir, history }: LoggedRun): Finding {
+  const { node, text, lines, pattern, atMs } = message;
   const why = brief(text, QUOTED_CHARS_MAX);
   const logFile = dir === undefined ? undefined : join(dir, relativeLogPath(node));
   const what = `logged${atMs === undefined ? '' : ` at ${formatSeconds(atMs)}`}`;
-  const event = atMs === undefined ? undefined : history.findLast(({ time }) => time / 1e6 <= atMs)?.index;
+  const lastLines = lines.filter((line) => line !== '');
+  const isOfSanitizer = pattern === sanitizerReport;
+  // A program goes on after most reports of a sanitizer, so later findings are not taken for its consequences.
+  const event = atMs === undefined || isOfSanitizer ? undefined : history.findLast(({ time }) => time / 1e6 <= atMs)?.index;
+  const reason = isOfSanitizer
+    ? 'The report of a race detector or a sanitizer is always a violation.'
+    : `The system declares lines that match ${pattern} to be violations.`;
   return {
-    rule: 'log-pattern',
-    about: { title: 'a node reported a fatal error' },
-    message: `${mention(message)}. The system declares lines that match ${pattern} to be violations.`,
-    evidence: { type: 'crash', node, what, lastLines: [why], ...defined({ why, logFile, event }) } satisfies CrashEvidence,
+    rule: isOfSanitizer ? 'sanitizer-report' : 'log-pattern',
+    about: { title: isOfSanitizer ? 'a sanitizer found an error' : 'a node reported a fatal error' },
+    message: `${mention(message)}. ${reason}`,
+    evidence: { type: 'crash', node, what, lastLines, goesOn: true, ...defined({ why, logFile, event }) } satisfies CrashEvidence &
+      FailedNode,
     ...(atMs !== undefined && { when: { fromMs: atMs, toMs: atMs } }),
   };
 }

@@ -21,6 +21,8 @@ export interface LoadCounts {
   /** The calls that began while a fault was active, and that an application turned down. */
   readonly rejectedDuringFaults?: number;
   readonly okInLoad: number;
+  /** Those of them that began after the last fault had ended. */
+  readonly okSinceFault?: number;
   /** The calls that the controls of an application made before the load, and that succeeded. They may use up all that it can give. */
   readonly okInSetUp?: number;
   /** Operations that may change something and succeeded, in all phases. */
@@ -60,6 +62,7 @@ export class LoadCounter implements LoadCounts {
   okDuringFaults = 0;
   rejectedDuringFaults = 0;
   okInLoad = 0;
+  okSinceFault = 0;
   okInSetUp = 0;
   okChanges = 0;
   lastChangeMs = 0;
@@ -86,6 +89,7 @@ export class LoadCounter implements LoadCounts {
       if (event.f === 'phase') this.#isSettingUp = name === 'set-up';
       if (event.f === 'phase' && name === 'convergence') this.#isHealed = true;
       if (event.f === 'fault-begin') this.#active.add(String(id));
+      if (event.f === 'fault-begin' || event.f === 'fault-end') this.okSinceFault = 0;
       if (event.f === 'fault-end') this.#active.delete(String(id));
       return;
     }
@@ -111,6 +115,7 @@ export class LoadCounter implements LoadCounts {
     if (!this.#isLoad(event.f)) return;
     if (this.#isSettingUp) this.okInSetUp += 1;
     if (this.#ofLoad.has(event.process)) this.okInLoad += 1;
+    if (this.#ofLoad.has(event.process) && !this.#duringFault.has(event.process) && this.#active.size === 0) this.okSinceFault += 1;
     if (this.#duringFault.has(event.process)) this.okDuringFaults += 1;
   }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { withoutMinOk } from '../../campaign/shrink/plan-edits.ts';
+import { withoutLoadLimits } from '../../campaign/shrink/plan-edits.ts';
 import { type HistoryEvent, openGoals, type Plan } from '../../core/index.ts';
 import { clientEventsIn, runPlan, simulatedPlan } from '../test-support/simulated.ts';
 
@@ -29,7 +29,7 @@ describe('limits.minOk', () => {
   it('becomes a time limit with the same operations before a plan is shrunk', () => {
     const invocations = (history: readonly HistoryEvent[]) => clientEventsIn(history, 'safety').filter(({ type }) => type === 'invoke');
     const { plan, history } = runPlan(withMinOk(100));
-    const timed = withoutMinOk(plan, history);
+    const timed = withoutLoadLimits(plan, history);
     expect(timed.limits).toEqual(slow.limits);
     expect(invocations(runPlan(timed).history)).toEqual(invocations(history));
   });

@@ -31,6 +31,7 @@ import {
 import type { ScenarioLoad } from '../clients/scenario-load.ts';
 import { kindOf } from '../kinds/index.ts';
 import type { MajorityResult } from '../phases/majority-check.ts';
+import { P99_OPERATIONS_MIN } from '../record/latency.ts';
 import type { Activity } from './activity.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
@@ -42,6 +43,9 @@ import { loadOwedMs, UPGRADE_EXTENSION_MAX_MS } from './upgrades.ts';
 
 /** How much longer the load may go on to reach `limits.minOk`. */
 const LOAD_EXTENSION: Bound = { ms: 60_000 };
+/** The calm end of a load has more operations than a percentile needs, because its first ones may still belong to a recovery. */
+const CALM_OPERATIONS = 3 * P99_OPERATIONS_MIN;
+const CALM_END: Bound = { ms: 20_000 };
 
 interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'>, PlannedViewOptions {
   readonly clients?: ScenarioLoad | undefined;
@@ -84,6 +88,11 @@ export class RunFaults {
   /** The times in which choosing the faults kept the clients waiting. */
   get busySpans(): readonly Span[] {
     return this.#executor.busySpans;
+  }
+
+  /** See `Settling`. */
+  get scenarioSpans(): readonly Span[] {
+    return this.#runner.unsettled;
   }
 
   /** The scenario that runs now. */
@@ -200,8 +209,19 @@ export class RunFaults {
     // On a slow machine, the time limit may pass before the wanted number of operations has succeeded.
     const { minOk = 0 } = plan.limits;
     yield* waitFor(() => counts.okInLoad >= minOk || isDecided(), LOAD_EXTENSION);
+    this.#waitsFor = 'to measure the latency without faults';
+    if (plan.limits.endsCalmly === true) yield* this.#endCalmly();
     this.#waitsFor = 'to send all operations';
     yield* this.#finishScript();
+  }
+
+  /** One fault follows another so closely that only quick operations fit between them, which would flatter a slow system. */
+  *#endCalmly(): Script {
+    const { counts, decisions, nemesis, isDecided } = this.#options;
+    const active = nemesis.reports().filter(({ beganAtMs, endedAtMs }) => beganAtMs !== undefined && endedAtMs === undefined);
+    const hasLastingFault = decisions.toPlan().faults.some(({ id, forMs }) => forMs === undefined && active.some((each) => each.id === id));
+    if (hasLastingFault || this.isStuck) return;
+    yield* waitFor(() => (counts.okSinceFault ?? 0) >= CALM_OPERATIONS || isDecided(), CALM_END);
   }
 
   /** A client sends one operation at a time, so a slower program delays the rest of the script. */

@@ -87,6 +87,10 @@ export interface LoadSteps {
    * overdue then. Returns those, or undefined if it did not read again.
    */
   retryOverdue?(overdue: Overdue, readAgain: () => Task<Overdue>): Task<Overdue | undefined>;
+  /** After the final recovery: repeats the calls whose failure a fault may have explained. */
+  retryFailed?(): Task;
+  /** Evidence for the checkers: from this time on, no fault explains a failure. */
+  recoveredAtMs?(): Ms | undefined;
   afterFinalReads?(): Task;
   /** Evidence for the checkers: the links on which work has stopped. */
   silentLinks?(): readonly SilentLink[] | undefined;

@@ -23,6 +23,7 @@ import type { Divergence, LivenessEvidence } from './evidence.ts';
 import { isFinding, type LateEvidence } from './late-starts.ts';
 import type { MajorityResult } from './majority-check.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './recovery/final-reads.ts';
+import { doubtAboutTasks, failedTaskFindings, remarksOnTasks } from './recovery/task-retries.ts';
 import { recoveryFindings } from './recovery/write-findings.ts';
 import {
   answersIn,
@@ -66,8 +67,9 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
     ...convergenceFindings(evidence, plan, system).map((finding) => withDivergence(finding, evidence.convergence?.divergence)),
     ...answerFindings(evidence, plan),
     ...unansweredTaskFindings(evidence.faults ?? []),
+    ...failedTaskFindings(evidence.failedTasks ?? []),
   ];
-  const rest = resultWithoutFindings(evidence, plan, system, recovery.doubt);
+  const rest = resultWithoutFindings(evidence, plan, system, recovery.doubt ?? doubtAboutTasks(evidence.failedTasks ?? []));
   if (findings.length === 0) return rest;
   const undecided = rest.verdict === 'unknown' ? rest.reason : undefined;
   return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings, ...defined({ undecided }) };
@@ -119,7 +121,7 @@ function resultWithoutFindings(
 /** Notes on these phases for readers of the verdict, although nothing is wrong. */
 export function livenessRemarks(evidence: LivenessEvidence): string[] {
   const { majority, convergence, late, bypassed = [] } = evidence;
-  const remarks = lateRemarks(late);
+  const remarks = [...lateRemarks(late), ...remarksOnTasks(evidence.failedTasks ?? [])];
   if (evidence.statusException !== undefined && exceptionIn(evidence) === undefined) remarks.push(evidence.statusException);
   if (bypassed.length > 0)
     remarks.push(`${describeBypass(evidence)}. Findings name a node only if results say which one answered: ok(value, { node })`);

@@ -72,8 +72,8 @@ export class NodeWatch {
   /** The first mistake of the system's `status` during the load. */
   statusException: string | undefined;
   readonly late: LateStarts = new LateStarts();
-  /** The number of leaders that were elected so far, and when the last one was seen. */
-  elections: { readonly count: number; readonly lastAtMs: Ms } = { count: 0, lastAtMs: 0 };
+  /** When each new leader was seen. */
+  readonly electedAtMs: Ms[] = [];
   readonly #options: NodeWatchOptions;
   readonly #nemesis: Nemesis;
   readonly #activity: Activity;
@@ -102,6 +102,11 @@ export class NodeWatch {
     this.#options = options;
     this.#nemesis = nemesis;
     this.#scope = scope;
+  }
+
+  /** The number of leaders that were elected so far, and when the last one was seen. */
+  get elections(): { readonly count: number; readonly lastAtMs: Ms } {
+    return { count: this.electedAtMs.length, lastAtMs: this.electedAtMs.at(-1) ?? 0 };
   }
 
   /** The nodes that are expected to serve once every fault has ended. */
@@ -347,9 +352,7 @@ export class NodeWatch {
 
   #observed(observation: NodeObservation): void {
     const isCounted = leadingService(servicesOf(this.#options.plan.system))?.nodes.includes(observation.node) !== false;
-    if (isCounted && this.#elections.observe(observation)) {
-      this.elections = { count: this.elections.count + 1, lastAtMs: this.#options.cluster.clock.now() };
-    }
+    if (isCounted && this.#elections.observe(observation)) this.electedAtMs.push(this.#options.cluster.clock.now());
     this.#activity.observe(observation);
     this.stuckNodes.observe(observation);
     this.#nemesis.observe(observation);

@@ -15,6 +15,7 @@ import {
   nodesNeededBy,
   type Plan,
   restartsNodes,
+  type Span,
   servicePlanOf,
   stateUnder,
 } from '../../core/index.ts';
@@ -111,6 +112,11 @@ export class Outages {
       if (nowMs <= toMs) return nowMs - fromMs > STAYS_AWAY_MS;
       return toMs - fromMs > LONG_OUTAGE_MS;
     });
+  }
+
+  /** Whether a process of the node, which lived during this time, never had one of its dependencies. */
+  coversLife(node: NodeId, life: Span): boolean {
+    return this.#feltBy(node).some(({ fromMs, toMs }) => fromMs <= life.fromMs && life.toMs <= toMs + SHUTDOWN_MS);
   }
 
   /** When the node was last started, if that was during the outage. Infinite while it is not ready. */

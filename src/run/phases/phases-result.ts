@@ -8,6 +8,7 @@ import {
   isTolerated,
   type LoadEnd,
   momentOfInjection,
+  type NodeId,
   type Plan,
   type ResolvedSystem,
   type ScenarioResult,
@@ -28,6 +29,8 @@ export interface RunPhasesResult {
   readonly deaths: readonly Crash[];
   /** See `NodeWatch`. */
   readonly unclearExit?: string;
+  /** See `Outages`. */
+  readonly lackedDependency?: (node: NodeId, life: Span) => boolean;
   /** From the start of the load until its last stop. Absent if it never began. */
   readonly load?: Span;
   readonly service?: ServiceRecord;

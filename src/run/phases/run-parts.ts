@@ -40,6 +40,7 @@ import { Outages } from './outages.ts';
 import { awaitConvergence, type Convergence, convergenceBound, timeoutFactorOf } from './recovery/convergence.ts';
 import { ConvergenceWrites } from './recovery/convergence-writes.ts';
 import { KnownHangs } from './recovery/known-hangs.ts';
+import type { FailedTask } from './recovery/task-retries.ts';
 import { type Probed, type ProbeRules, WriteProbes } from './recovery/write-probes.ts';
 import { askNodes, awaitHealth, silentNodes } from './statuses.ts';
 
@@ -117,6 +118,7 @@ export class RunParts {
   readonly evidence: LivenessEvidence = {};
   /** The probes that a cluster has failed after a scenario. They count even if it has come back by the end. */
   failedWrites: readonly Probed[] | undefined;
+  readonly failedTasks: FailedTask[] = [];
   readonly remarks: Set<string> = new Set();
 
   /** `failed`: the nemesis cannot go on. */
@@ -177,6 +179,7 @@ export class RunParts {
       hasActed: recorder.hasChanged,
       hasAnswered: (node) => activity.hasAnswered(node),
       late: watch.late.all,
+      failedTasks: this.failedTasks,
       statusException: watch.statusException,
     };
   }

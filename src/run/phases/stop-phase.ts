@@ -1,5 +1,5 @@
 /** The last phase. It waits for nothing, so it also concludes a run that was cancelled in any other. */
-import { type CheckerResult, defined, type FaultReport, type Finding, type Link } from '../../core/index.ts';
+import { type CheckerResult, defined, type FaultReport, type Finding, type Link, type NodeId, servicePlanOf } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import { reachOfCrash } from '../checks/crash-reach.ts';
 import { seesLinks } from '../goals/activity.ts';
@@ -19,7 +19,8 @@ export function stop(run: Run, load: LoadPhase): RunPhasesResult {
   const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
   const ofChecks = new Set([...run.remarks, ...(run.evidence.leftOutReads ?? [])]);
   const remarks = [...ofChecks, ...ofMessages, ...watch.remarks(), ...run.hangs.remarks(), ...load.waits.remarks];
-  run.enter('stop', defined({ counts, silentLinks: run.steps.load.silentLinks?.(), mayLag: run.mayLag }));
+  const { load: steps } = run.steps;
+  run.enter('stop', defined({ counts, silentLinks: steps.silentLinks?.(), recoveredAtMs: steps.recoveredAtMs?.(), mayLag: run.mayLag }));
   for (const thread of run.threads) thread.close();
 
   const faults = markedIfOutside(run.nemesis.reports(), plan, system);
@@ -27,12 +28,15 @@ export function stop(run: Run, load: LoadPhase): RunPhasesResult {
   const liveness = withoutUnsent(run, judgeLiveness(run, evidence));
   const ofScenarios = load.faults.verdict(faults, majorityResult(run, load, liveness));
   const reach = { plan, system, faults, crashed: watch.deaths.map(({ node }) => node), dialled: dialledLinks(run) };
+  const isWorker = (node: NodeId): boolean => servicePlanOf(plan.system, node)?.runs === 'worker';
   return {
     faults,
     liveness,
     goals: [...ofScenarios.goals, ...writeGoals(evidence.writes ?? [], plan)],
     scenarios: ofScenarios.results,
     deaths: watch.deaths.map((death) => ({ ...death, ...reachOfCrash(death.node, reach) })),
+    // A worker counts as ready at once, so its scripts may still wait for a dependency during the set-up.
+    lackedDependency: (node, life) => run.outages.coversLife(node, life) || (isWorker(node) && life.toMs < (load.span?.fromMs ?? 0)),
     service: recordService(run, load, faults),
     ...defined({ load: load.span, unclearExit: watch.unclearExit, loadEnd: load.end }),
     remarks: [
@@ -87,6 +91,7 @@ export function recordService(run: Run, load: LoadPhase, faults: readonly FaultR
       known: byKnown,
       ofHarness: [...timesWithoutLoad(plan, ofLoad), ...load.faults.busySpans],
     },
+    settling: { scenarios: load.faults.scenarioSpans, electedAtMs: run.watch.electedAtMs, withinMs: plan.phases.convergenceMs },
     lookups: workload.lookups,
     isDeclined: (f, error) => error !== 'not-leader' && activity.isOwnRefusal(f, error),
     unsentCount: hasRate ? Math.round(threads.reduce((sum, thread) => sum + thread.unsentCount, 0)) : undefined,

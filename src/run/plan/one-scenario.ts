@@ -46,7 +46,7 @@ export function withScenarioSequence(original: Plan, sequence: readonly Scenario
   const last = sequence.at(-1);
   if (aims === undefined || last === undefined) return undefined;
   const agenda = { ...narrowAgenda(aims.agenda, sequence), checksRecovery: true };
-  const { minOk: _minOk, ...limits } = plan.limits;
+  const { minOk: _minOk, endsCalmly: _endsCalmly, ...limits } = plan.limits;
   const once = alone({ ...plan, limits }, { kind: 'sequence', turns: sequence, askedBy: 'shrink', ...faultChoiceOf(aims), agenda }, system);
   const phases = { ...once.phases, safetyMs: sequence.length * once.phases.safetyMs };
   if (last.name === majorityServes.name) return { ...once, phases, ...defined({ core }) };

@@ -24,6 +24,7 @@ import {
 } from '../../core/index.ts';
 import { evaluatedRules, formatCount, formatMs } from '../../report/index.ts';
 import { downtimeOf, type Excuses, findOutages, longestOutageIn, type WriteRules } from './downtime.ts';
+import { percentilesOf, quantile, type Settling, unsettledSpans, type Writes } from './latency.ts';
 import { type LoadOperation, LoadOperations } from './load-operations.ts';
 
 /** Errors that are answers about the data: the system processed the request and refused it. */
@@ -40,6 +41,7 @@ export type IsReadOnly = (f: string, value: Json) => boolean;
 export interface ServiceRecord extends Pick<WriteRules, 'isDeclined'> {
   readonly excuses: Excuses;
   readonly unsentCount: number | undefined;
+  readonly settling?: Settling;
   /** As in `Workload`. */
   readonly lookups?: readonly string[] | undefined;
 }
@@ -66,17 +68,19 @@ export interface MeasuredRun {
  * `missing` or `idle` does not count as a period under faults.
  */
 export function measureRun(run: MeasuredRun): RunFigures {
-  const { results, ratePerSecond, atFullSpeed = [] } = run;
+  const { results, ratePerSecond } = run;
   const load = readLoad(run);
-  const { okCount, laggedCount, asked, answered, outside, during } = measureOperations(load, atFullSpeed);
+  const { okCount, laggedCount, asked, answered, outside, during } = measureOperations(load, run);
   const reads = [outside.reads, during.reads];
   const writes = [outside.writes, during.writes];
+  const { count: settledCount, ...settled } = percentilesOf([outside.reads, outside.writes]);
+  const { p99Ms, p99AtLeastMs } = percentilesOf([during.reads, during.writes]);
   return {
     okCount,
-    duringFaults: { answered, asked, p99Ms: quantile([during.reads, during.writes], 0.99) },
+    duringFaults: { answered, asked, p99Ms, ...defined({ p99AtLeastMs }) },
     okPerSecond: perSecond(okCount, load.span),
-    p50Ms: quantile([outside.reads, outside.writes], 0.5),
-    p99Ms: quantile([outside.reads, outside.writes], 0.99),
+    settledCount,
+    ...settled,
     overallP99Ms: quantile([...reads, ...writes], 0.99),
     latencyMs: ratePerSecond === 0 ? null : lowerQuartile(reads, writes),
     ...measureService(run, load),
@@ -106,8 +110,8 @@ interface OperationFigures {
   readonly during: Latencies;
 }
 
-function measureOperations(load: Load, atFullSpeed: readonly Span[]): OperationFigures {
-  const disturbed = withRecovery(load);
+function measureOperations(load: Load, { atFullSpeed = [], service }: MeasuredRun): OperationFigures {
+  const disturbed = unsettledSpans({ ...load, endMs: load.span.toMs }, service?.settling);
   const outside: Latencies = { reads: [], writes: [] };
   const during: Latencies = { reads: [], writes: [] };
   const figures = { okCount: 0, laggedCount: 0, asked: 0, answered: 0, outside, during };
@@ -183,7 +187,7 @@ interface Load {
   readonly stretches: readonly Span[];
   /** The same without background latency. */
   readonly foregroundStretches: readonly Span[];
-  readonly writesAtMs: readonly Ms[];
+  readonly writes: Writes;
   readonly lags: readonly Span[];
 }
 
@@ -191,8 +195,8 @@ function readLoad(run: MeasuredRun): Load {
   const { history, faults, background } = run;
   const atWork = new Set(faults.filter(hadEffect).map(({ id }) => id));
   const operations = new LoadOperations();
-  const open = new Map<number, { readonly number: number; readonly isWrite: boolean }>();
-  const writesAtMs: Ms[] = [];
+  const open = new Map<number, { readonly number: number; readonly fromMs: Ms; readonly isWrite: boolean }>();
+  const writes = { fromMs: [] as Ms[], toMs: [] as Ms[] };
   const lags: Span[] = [];
   const stretches = openSpans();
   const foregroundStretches = openSpans();
@@ -216,7 +220,7 @@ function readLoad(run: MeasuredRun): Load {
     operations,
     stretches: stretches.finish(nowMs),
     foregroundStretches: foregroundStretches.finish(nowMs),
-    writesAtMs,
+    writes,
     lags: withoutOverlaps(lags),
   };
 
@@ -231,7 +235,7 @@ function readLoad(run: MeasuredRun): Load {
     if (type === 'invoke') {
       if (beganMs === undefined || endedMs !== undefined) return void open.delete(process);
       const number = operations.begin({ fromMs: nowMs, isRead: readKinds.has(f), underFault: stretches.isOpen() });
-      open.set(process, { number, isWrite: isWrite(run, f, value) });
+      open.set(process, { number, fromMs: nowMs, isWrite: isWrite(run, f, value) });
       return;
     }
     const operation = open.get(process);
@@ -240,19 +244,10 @@ function readLoad(run: MeasuredRun): Load {
     const isAnswered = type === 'fail' && answeredFailures.includes(error);
     const withoutSuccess = isAnswered ? 'answered' : 'unanswered';
     operations.end(operation.number, nowMs, type === 'ok' ? 'ok' : withoutSuccess);
-    if (type === 'ok' && operation.isWrite) writesAtMs.push(nowMs);
+    if (type !== 'ok' || !operation.isWrite) return;
+    writes.fromMs.push(operation.fromMs);
+    writes.toMs.push(nowMs);
   }
-}
-
-/**
- * Each period under faults, extended to the first successful write after it, but not into the next period. Without writes: not extended.
- */
-function withRecovery({ span, stretches, writesAtMs }: Load): Span[] {
-  return stretches.map(({ fromMs, toMs }, i) => {
-    const nextMs = stretches[i + 1]?.fromMs ?? Math.max(span.toMs, toMs);
-    const writeMs = writesAtMs.length === 0 ? toMs : (firstAtOrAfter(writesAtMs, toMs) ?? nextMs);
-    return { fromMs, toMs: Math.min(writeMs, nextMs) };
-  });
 }
 
 interface Recovery {
@@ -265,12 +260,12 @@ interface Recovery {
   readonly isCutShort: boolean;
 }
 
-function findRecoveries({ span, foregroundStretches, writesAtMs, lags }: Load, known: readonly Span[]): Recovery[] {
+function findRecoveries({ span, foregroundStretches, writes, lags }: Load, known: readonly Span[]): Recovery[] {
   const excused = withoutOverlaps([...known, ...lags]);
   return foregroundStretches.flatMap(({ toMs: fromMs }, i): Recovery[] => {
     if (fromMs >= span.toMs) return [];
     const untilMs = Math.min(foregroundStretches[i + 1]?.fromMs ?? span.toMs, span.toMs);
-    const writeMs = firstAtOrAfter(writesAtMs, fromMs);
+    const writeMs = firstAtOrAfter(writes.toMs, fromMs);
     const toMs = writeMs === undefined || writeMs > untilMs ? untilMs : writeMs;
     const lagMs = timeWithin({ fromMs, toMs }, lags);
     // The harness was late during the whole recovery, so nothing was measured.
@@ -295,19 +290,6 @@ function summarizeRecoveries(recoveries: readonly Recovery[]): RunFigures['recov
 
 function largest(values: readonly Ms[]): Ms | null {
   return values.length === 0 ? null : values.reduce((most, value) => Math.max(most, value));
-}
-
-/** The quantile of all latencies together, by nearest rank. */
-function quantile(parts: readonly (readonly Ms[])[], share: number): Ms | null {
-  const sorted = new Float64Array(parts.reduce((count, part) => count + part.length, 0));
-  if (sorted.length === 0) return null;
-  let filled = 0;
-  for (const part of parts) {
-    sorted.set(part, filled);
-    filled += part.length;
-  }
-  sorted.sort();
-  return roundMs(sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0);
 }
 
 /** Whether `span` overlaps one of `others`, which are sorted and do not overlap. */

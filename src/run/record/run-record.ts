@@ -40,6 +40,7 @@ import { checkCrashes, withUnclearExit } from '../checks/crash-check.ts';
 import { KnownFailures } from '../checks/known-failures.ts';
 import { LogCheck } from '../checks/log-check.ts';
 import { openCheckers, type RunCheckers } from '../checks/open-checkers.ts';
+import { ProcessCrashes } from '../checks/process-crashes.ts';
 import { withSilentNodes } from '../checks/silent-nodes.ts';
 import { TraceCheck } from '../checks/trace-check.ts';
 import { judgeGoals } from '../goals/goal.ts';
@@ -119,11 +120,12 @@ export class RunRecord {
   readonly #checkers: RunCheckers;
   readonly #traceCheck: TraceCheck | undefined;
   readonly #knownFailures: KnownFailures;
+  readonly #processCrashes = new ProcessCrashes();
   readonly #spilled: SpilledSequence<unknown>[] = [];
   readonly #startedAt = new Date();
   #calls: CallRecorder | undefined;
   #canWrite: boolean;
-  /** Errors in the logs that are no findings. */
+  /** Errors in the logs and ends of processes that are no findings. */
   #logRemarks: readonly string[] = [];
   #goals: readonly Goal[] = [];
   #scenarios: RunPhasesResult['scenarios'];
@@ -168,6 +170,7 @@ export class RunRecord {
   /** What the cluster sees of its nodes. */
   observer(): ClusterObserver {
     return {
+      ...this.#processCrashes.observer(),
       trace: (item) => this.trace(item),
       sent: (link, frame) => this.#traceCheck?.sent(link, frame),
       ended: (read) => this.#traceCheck?.ended(read),
@@ -248,7 +251,9 @@ export class RunRecord {
       this.#goals = goals;
       return {};
     }
-    const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
+    const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
+    const ofProcesses = this.#processCrashes.conclude(outcome, this.history);
+    const failed = [...deaths, ...notStarted, ...ofProcesses.failed];
     const hasSeveralServices = servicesOf(this.#options.plan.system).length > 1;
     const logged = this.logs.conclude({
       faults,
@@ -257,13 +262,14 @@ export class RunRecord {
       dir: this.#options.writer?.dir,
       hasSeveralServices,
     });
-    this.#logRemarks = logged.remarks;
+    this.#logRemarks = [...ofProcesses.remarks, ...logged.remarks];
     this.#goals = [...runGoals(this.#executedPlan(), faults, this.counts, isUnavailable(liveness), this.history), ...goals];
-    const crashes = checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices ? this.#options.plan : undefined);
+    const others = [...ofProcesses.findings, ...logged.findings];
+    const crashes = checkCrashes(deaths, faults, this.history, others, hasSeveralServices ? this.#options.plan : undefined);
     return this.#knownFailures.addTo({
       ...this.checkerResults(),
       liveness: withSilentNodes(liveness, this.#executedPlan(), faults, this.history),
-      crashes: withUnclearExit(crashes, unclearExit),
+      crashes: withUnclearExit(crashes, unclearExit ?? ofProcesses.unclearExit),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: judgeGoals(this.#goals, faults, this.counts.okDuringFaults),
     });

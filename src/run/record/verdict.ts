@@ -207,8 +207,8 @@ function figuresOf(input: VerdictInput, results: VerdictInput['results']): RunFi
 /** The figures that need more than the files of a run. */
 function retainedFigures(earlier: RunFigures | undefined): Partial<RunFigures> {
   if (earlier?.downtime === undefined) return {};
-  const { recovery, downtime, scenarios, unsentCount } = earlier;
-  return { recovery, downtime, ...defined({ scenarios, unsentCount }) };
+  const { recovery, downtime, duringFaults, p99Ms, p50Ms, p99AtLeastMs, settledCount, scenarios, unsentCount } = earlier;
+  return { recovery, downtime, duringFaults, p99Ms, ...defined({ p50Ms, p99AtLeastMs, settledCount, scenarios, unsentCount }) };
 }
 
 /** The JSON document for several runs. `unfinished`: outcomes for planned runs that were not carried out. */

@@ -267,7 +267,7 @@ describe('a function as an action', () => {
   it('only counts the assertions that a fault can explain', async () => {
     const { code, stdout } = await run("assert.ok(sold, 'it is sold')", ...kills);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/\d+ assertions failed once the faults had begun.*it is sold/);
+    expect(stdout).toMatch(/\d+ assertions failed only during the faults or the recovery.*it is sold/);
   });
 
   it('can report a violation during faults', async () => {

@@ -25,24 +25,17 @@ describe('the log of a node', () => {
     expect(code, output).toBe(1);
   });
 
-  const supervised = {
-    starts: 'while :; do "$@"; done',
-    atOperation: `if (count === 20 && !fs.existsSync(dataFolder + '/once')) {
-      fs.writeFileSync(dataFolder + '/once', '');
-      console.error('panic: runtime error: index out of range [3]');
-      process.exit(2);
-    }`,
-  };
+  const survives = { atOperation: "if (count === 20) console.error('panic: runtime error: index out of range [3]')" };
   const onlyStatistics = { checkers: ['statistics'], timeLimit: '2s' };
 
-  it('is searched for panics that a supervisor hides, which are mentioned with time and place', async () => {
-    const { code, output } = await run('supervised', supervised, onlyStatistics);
+  it('is searched for panics that the server survives, which are mentioned with time and place', async () => {
+    const { code, output } = await run('survives', survives, onlyStatistics);
     expect(output).toMatch(/note +n1 logged "panic: runtime error: index out of range \[3\]" at \d+\.\d+ s \(logs\/n1\.log:2\)/);
     expect(code, output).toBe(0);
   });
 
   it('is a violation if a line matches a pattern of the module', async () => {
-    const { code, output } = await run('declared', { ...supervised, fields: 'logPatterns: [/^panic: /g]' }, onlyStatistics);
+    const { code, output } = await run('declared', { ...survives, fields: 'logPatterns: [/^panic: /g]' }, onlyStatistics);
     expect(output).toMatch(/^VIOLATION +A node reported a fatal error: n1 logged at \d+\.\d+ s: panic: runtime error/m);
     expect(code).toBe(1);
   });

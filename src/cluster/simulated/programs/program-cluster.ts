@@ -173,6 +173,12 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
       ask: (probe, done) => this.#ask(node, probe, done),
       log: (atMs, line) => outsideSteps(() => onLog?.(node, atMs, line)),
       died: (death) => this.died(death),
+      crashed: (crash) => {
+        for (const observer of this.observers) observer.crashed?.(crash);
+      },
+      forced: (stop) => {
+        for (const observer of this.observers) observer.forced?.(stop);
+      },
       late: (start) => this.late(start),
       failed: (error) => this.#finish(error),
     });

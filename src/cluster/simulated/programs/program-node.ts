@@ -1,4 +1,5 @@
 import {
+  crashSignals,
   defined,
   describeExit,
   errorCode,
@@ -17,12 +18,14 @@ import {
 } from '../../../core/index.ts';
 import type { StdioRouter, StdioStreams } from '../../../network/index.ts';
 import {
+  type ForcedStop,
   type LateStart,
   type NodeDeath,
   type NodeState,
   nodeLost,
   notBack,
   type ProbeFailure,
+  type ProcessCrash,
   probeNeverWorked,
   type StartOptions,
 } from '../../cluster.ts';
@@ -63,6 +66,8 @@ export interface ProgramNodeOptions {
   ask(probe: Probe, done: Answered): void;
   log(atMs: number, line: string): void;
   died(death: NodeDeath): void;
+  crashed(crash: ProcessCrash): void;
+  forced(stop: ForcedStop): void;
   late(start: LateStart): void;
   failed(error: FaultlineError): void;
 }
@@ -80,6 +85,7 @@ export class ProgramNode {
   lost: string | undefined;
   readonly #options: ProgramNodeOptions;
   #boot = 0;
+  #startedAtMs = 0;
   #wasReady = false;
   /** What the last process that became ready has done without. */
   #lackedWhenReady: Lacks | undefined;
@@ -110,6 +116,7 @@ export class ProgramNode {
     if (this.lost !== undefined) return done(nodeLost(node, this.lost));
     if (this.state !== 'down') return done(new FaultlineError('node-running', `Node ${node} runs already.`));
     this.#boot += 1;
+    this.#startedAtMs = loop.nowUs / 1000;
     const number = this.#boot;
     const launch = this.#options.launchOf(number, options);
     const launched = service.nodes.launch(launch);
@@ -191,8 +198,16 @@ export class ProgramNode {
     if (this.state === 'paused') this.resume();
     this.#record('stop');
     this.#stopped = done;
-    process?.signal(this.#options.service.nodes.stopSignal ?? 'SIGTERM');
-    this.#options.world.loop.after(STOP_MAX_US, () => this.process === process && this.kill());
+    process?.signal(this.#stopSignal);
+    this.#options.world.loop.after(STOP_MAX_US, () => {
+      if (this.process !== process) return;
+      this.#options.forced({ node: this.#options.node, signal: this.#stopSignal, graceMs: STOP_MAX_US / 1000 });
+      this.kill();
+    });
+  }
+
+  get #stopSignal(): string {
+    return this.#options.service.nodes.stopSignal ?? 'SIGTERM';
   }
 
   pause(): void {
@@ -281,7 +296,7 @@ export class ProgramNode {
     const hasThrown = this.process?.hasThrown === true;
     const isThrown = hasThrown && this.#reporting === this.process;
     this.kill();
-    if (wasAsked) return;
+    if (wasAsked) return this.#judgeStop(how, hasThrown, isThrown);
     if (started !== undefined && damage !== undefined) this.lost = `${node} found its disk damaged: ${damage}`;
     // If the first start fails, the set-up is wrong. If a later start fails, the node cannot use its own data, and the system has failed.
     const hasDied = this.lost === undefined && (started === undefined || this.#boot > 1);
@@ -307,6 +322,22 @@ export class ProgramNode {
         ? this.#startError('node-failed-to-start', `${describeExit(how)} while it started`, explanation)
         : nodeLost(node, this.lost),
     );
+  }
+
+  #judgeStop(how: string, hasThrown: boolean, isThrown: boolean): void {
+    const { node, world, service, crashed } = this.#options;
+    const isUncaught = hasThrown && (service.nodes.restart ?? 'no') === 'no';
+    if (!isUncaught && !crashSignals.has(how)) return;
+    crashed({
+      node,
+      boot: this.#boot,
+      how,
+      stopSignal: this.#stopSignal,
+      startedAtMs: this.#startedAtMs,
+      atMs: world.loop.nowUs / 1000,
+      explanation: isThrown ? explainCrash(this.#bootLines, { isThrown }) : { lastLines: [] },
+      ...(isUncaught && { uncaught: 'certain' }),
+    });
   }
 
   /** Ends the run if the first start has failed for want of something that the simulation lacks. */

@@ -6,6 +6,7 @@ import {
   type FinalQuery,
   GRACE_FACTOR,
   type JsonObject,
+  type Ms,
   type NodeId,
   type Operation,
   type Plan,
@@ -18,6 +19,7 @@ import {
 import type { RunParts } from '../../phases/run-parts.ts';
 import type { Continuation, LoadRules, LoadSteps, Overdue } from '../run-kind.ts';
 import { actionProbes, failedActions } from './action-probes.ts';
+import { AssertionRetries } from './assertion-retries.ts';
 import { feedersOf } from './feeders.ts';
 import { applicationGoals } from './goals.ts';
 import { HangWatch } from './hang-watch.ts';
@@ -73,6 +75,7 @@ function continueWorkload(workload: Workload, plan: Plan, events: readonly Clien
 class ActionSteps implements LoadSteps {
   readonly #run: RunParts;
   readonly #controls: QueryControls;
+  readonly #assertions: AssertionRetries;
   #hangWatch: HangWatch | undefined;
   /** The workers whose restart has cleared a known backlog. Undefined until that was tried. */
   #hungWorkers: readonly NodeId[] | undefined;
@@ -80,6 +83,7 @@ class ActionSteps implements LoadSteps {
   constructor(run: RunParts) {
     this.#run = run;
     this.#controls = new QueryControls(run);
+    this.#assertions = new AssertionRetries(run);
   }
 
   *beforeLoad(): Task<JsonObject> {
@@ -135,6 +139,14 @@ class ActionSteps implements LoadSteps {
     const stillOverdue = yield* readAgain();
     if (stillOverdue.size === 0) this.#hungWorkers = workers;
     return stillOverdue;
+  }
+
+  retryFailed(): Task {
+    return this.#assertions.retry();
+  }
+
+  recoveredAtMs(): Ms | undefined {
+    return this.#assertions.recoveredAtMs;
   }
 
   afterFinalReads(): Task {

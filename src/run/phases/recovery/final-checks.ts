@@ -6,6 +6,7 @@ import { lostNodes, whyNoRecovery } from '../unavailable.ts';
 import { prepareChecks, probeWrites, readAll, repeatAfterKnownHangs } from './checks.ts';
 import type { Convergence } from './convergence.ts';
 import { explainConvergence } from './divergence.ts';
+import { retryTasks } from './task-retries.ts';
 
 export function* finalChecks(run: Run): Task {
   const { plan, system, workload, recorder, evidence, watch } = run;
@@ -16,7 +17,7 @@ export function* finalChecks(run: Run): Task {
   if (plan.system.from !== undefined) evidence.overlooked = describeOverlooked(system, convergence.bodies);
   evidence.convergence = yield* explainConvergence(run, convergence);
 
-  if (run.failedCheckAtMs !== undefined && run.kind.topology.isScenarioCheckComplete) return;
+  if (run.failedCheckAtMs !== undefined && run.kind.topology.isScenarioCheckComplete) return yield* retryActions(run);
   if (plan.phases.finalReadsMs === 0) {
     if (isScriptVacuous(run)) yield* finalWrites(run);
     return;
@@ -66,7 +67,7 @@ function finalReads(run: Run): Task {
   });
 }
 
-/** Returns whether any write was sent. The nodes must then converge again. */
+/** Also repeats what has failed during the run. Returns whether anything was sent. The nodes must then converge again. */
 function* finalWrites(run: Run): Task<boolean> {
   const { evidence, probes } = run;
   let hasSent = false;
@@ -79,10 +80,20 @@ function* finalWrites(run: Run): Task<boolean> {
     hasSent = probes.drawnCount > drawnBefore;
     return evidence.convergence;
   });
+  yield* retryActions(run);
+  if (hasRecovered(run) && (yield* retryTasks(run))) hasSent = true;
   if (!hasSent || !run.kind.load.writesReachReplicas) return hasSent;
   const convergence = yield* run.awaitConvergence();
   if (convergence.state === 'apart') evidence.convergence = convergence;
   return true;
+}
+
+function* retryActions(run: Run): Task {
+  if (run.evidence.convergence?.state !== 'apart' && !run.isDecided()) yield* run.steps.load.retryFailed?.() ?? [];
+}
+
+function hasRecovered({ evidence: { convergence, writes = [] } }: Run): boolean {
+  return convergence?.state !== 'apart' && writes.every(({ state }) => state !== 'failed');
 }
 
 /** Nodes that have already failed a check are not asked. */
