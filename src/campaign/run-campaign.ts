@@ -5,14 +5,14 @@
 import { basename } from 'node:path';
 import { FaultlineError, type Ms, type Outcome, type RunName, type RunSummary, type RunVerdict, worldNamed } from '../core/index.ts';
 import { causeOfFailure, plural } from '../report/index.ts';
-import { catchingUncaught, inNewTask, requireEnvironment, Secrets, whyRepeatAlone } from '../run/index.ts';
+import { catchingUncaught, requireEnvironment, Secrets, whyRepeatAlone } from '../run/index.ts';
 import { removeRuns } from '../store/index.ts';
 import { type CountedCampaign, CountedRuns, type CountOptions, type RunResult } from './campaign-result.ts';
 import { type RunPosition, runPosition } from './planned-runs.ts';
 import { schedule, type Task } from './schedule.ts';
 import { keepRun } from './sim/seed-runner.ts';
 import { type Attempt, openPlanPool, type PlanPoolOptions, type RunObserver } from './workers/plan-worker.ts';
-import type { Pool } from './workers/pool.ts';
+import { type Pool, whyAborted } from './workers/pool.ts';
 
 export interface CampaignOptions extends PlanPoolOptions, CountOptions {
   /** Interrupts the campaign. Its reason is a text, for the verdicts of the runs that it ends. */
@@ -233,11 +233,11 @@ class Campaign {
   }
 
   async #keepFolder(index: number, run: RunSummary): Promise<RunSummary> {
-    const { runs, root } = this.#options;
+    const { runs, root, signal } = this.#options;
     this.#keptCount += 1;
     try {
       const { expansion, reproduce, scenarioBase } = runs.at(index);
-      const kept = await inNewTask(expansion.system, () => keepRun({ expansion, run, root, reproduce, scenarioBase }));
+      const kept = await keepRun({ expansion, run, root, reproduce, scenarioBase, whyInterrupt: () => whyAborted(signal) });
       this.#counted.failure ??= kept.problem;
       return kept.run;
     } catch (error) {

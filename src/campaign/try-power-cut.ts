@@ -1,11 +1,8 @@
 /** `doctor` tries a system on plain disks. If its runs would get FUSE disks for their power cuts, one short run tries those. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { type FaultStep, type Ms, type Plan, type RunVerdict, servicePlanOf } from '../core/index.ts';
 import { leadingFinding } from '../findings/index.ts';
 import { explainOutcome } from '../report/index.ts';
-import { type Expansion, needsPrivateMounts, type TriedStep } from '../run/index.ts';
+import { type Expansion, needsPrivateMounts, type TriedStep, withTemporaryFolder } from '../run/index.ts';
 import { listRuns } from './planned-runs.ts';
 import { runCampaign } from './run-campaign.ts';
 import { whyPlainDisks } from './workers/plain-disks.ts';
@@ -18,19 +15,20 @@ const DOWN_MS: Ms = 600;
 export async function tryPowerCut(expansion: Expansion): Promise<TriedStep | undefined> {
   if (!needsPrivateMounts(expansion)) return undefined;
   const plan = withOnePowerCut(expansion.plan);
-  const root = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
   let step: TriedStep | undefined;
-  await runCampaign({
-    runs: listRuns([{ expansion: { ...expansion, plan, checkers: [] }, reproduce: () => '' }]),
-    root,
-    stopOnViolation: true,
-    signal: new AbortController().signal,
-    observer: {
-      ended(_, verdict) {
-        step = describeTrial(verdict, plan);
+  await withTemporaryFolder('faultline-doctor-', (root) =>
+    runCampaign({
+      runs: listRuns([{ expansion: { ...expansion, plan, checkers: [] }, reproduce: () => '' }]),
+      root,
+      stopOnViolation: true,
+      signal: new AbortController().signal,
+      observer: {
+        ended(_, verdict) {
+          step = describeTrial(verdict, plan);
+        },
       },
-    },
-  }).finally(() => rmSync(root, { recursive: true, force: true }));
+    }),
+  );
   return step;
 }
 

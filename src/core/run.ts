@@ -122,6 +122,8 @@ export interface RunVerdict extends RunSummary {
   readonly starvation?: Starvation;
   /** Absent unless the load was ended before its time. The final reads and checks still followed. */
   readonly loadEnd?: LoadEnd;
+  /** Absent unless a simulated run was interrupted from outside, as by a signal. A replay ends at the same place. */
+  readonly interruption?: Interruption;
   /** The run has passed, so its traces and events were removed: see `traces` of the plan. */
   readonly discarded?: true;
   /** The limits of the suite's gate that do not hold because of this run alone. */
@@ -133,6 +135,8 @@ export interface LoadEnd {
   readonly event: number;
   readonly reason: string;
 }
+
+export type Interruption = LoadEnd;
 
 /** How the machine kept a run from working. A part of the run has a clause if it was starved. */
 export interface Starvation {

@@ -1,10 +1,11 @@
 import { performance } from 'node:perf_hooks';
-import { createSimulatedCluster, type SimulatedCluster, withRealWorld } from '../cluster/simulated/index.ts';
+import { createSimulatedCluster, type SimulatedCluster, type Slices, withRealWorld } from '../cluster/simulated/index.ts';
 import type { ModuleProcess } from '../cluster/simulated/programs/index.ts';
 import {
   defined,
   type Finding,
   type HistoryEvent,
+  type Interruption,
   isClientEvent,
   isJsonObject,
   isTraced,
@@ -31,7 +32,7 @@ import type { RunPhasesOptions } from './phases/run-parts.ts';
 import { drivePhases } from './phases/run-phases.ts';
 import { RunSystem } from './phases/run-system.ts';
 import type { Expansion } from './plan/expand.ts';
-import { programSimulator, providedModules } from './plan/programs.ts';
+import { inNewTask, programSimulator, providedModules } from './plan/programs.ts';
 import { servicesInSimulation } from './plan/systems.ts';
 import { declarationsOf } from './record/declarations.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
@@ -72,6 +73,8 @@ export interface SimulatedRunOptions {
   readonly found?: ((checker: string, finding: Finding) => void) | undefined;
   /** That of a recorded run, to repeat it. */
   readonly loadEnd?: LoadEnd | undefined;
+  /** That of a recorded run, to repeat it. */
+  readonly interruption?: Interruption | undefined;
 }
 
 export interface SimulatedRun {
@@ -92,9 +95,35 @@ export interface SimulatedRun {
  * a system of Node programs, see `inNewTask`.
  */
 export function simulateRun(options: SimulatedRunOptions): SimulatedRun {
+  const slices = slicesOfRun(options, () => undefined);
+  for (;;) {
+    const slice = slices.next();
+    if (slice.done === true) return slice.value;
+  }
+}
+
+/**
+ * Gives the same run as `simulateRun`, but lets this thread take signals and messages meanwhile. Once `whyInterrupt` returns a reason, the
+ * run ends gracefully. Await one such run before you begin the next.
+ */
+export async function simulateInterruptibly(
+  options: SimulatedRunOptions,
+  whyInterrupt: WhyInterrupt = () => undefined,
+): Promise<SimulatedRun> {
+  const slices = slicesOfRun(options, whyInterrupt);
+  for (;;) {
+    const slice = await inNewTask(undefined, () => slices.next());
+    // A signal that came during the last slice must be seen before the caller begins another run.
+    if (slice.done === true) return await inNewTask(undefined, () => slice.value);
+  }
+}
+
+type WhyInterrupt = () => string | undefined;
+
+function* slicesOfRun(options: SimulatedRunOptions, whyInterrupt: WhyInterrupt): Slices<SimulatedRun> {
   const { root, expansion, folderSeed } = options;
   limitInlining();
-  if (root === undefined) return new Simulation(options, undefined).run();
+  if (root === undefined) return yield* new Simulation(options, undefined, whyInterrupt).run();
   const writer = createRun({
     root,
     plan: expansion.plan,
@@ -102,7 +131,7 @@ export function simulateRun(options: SimulatedRunOptions): SimulatedRun {
     ...defined({ seed: folderSeed }),
   });
   try {
-    return new Simulation(options, writer).run();
+    return yield* new Simulation(options, writer, whyInterrupt).run();
   } finally {
     writer.close();
   }
@@ -123,12 +152,16 @@ class Simulation {
   #calls: CallRecorder | undefined;
   #findingCount = 0;
   readonly #warnings = new Set<string>();
+  readonly #whyInterrupt: WhyInterrupt;
+  /** Set once the run has been interrupted from outside. */
+  #interruption: Interruption | undefined;
 
-  constructor(options: SimulatedRunOptions, writer: RunWriter | undefined) {
+  constructor(options: SimulatedRunOptions, writer: RunWriter | undefined, whyInterrupt: WhyInterrupt) {
     const { workload, system, checkers } = options.expansion;
     const plan = Object.freeze({ ...options.expansion.plan });
     this.#options = options;
     this.#writer = writer;
+    this.#whyInterrupt = whyInterrupt;
     this.#plan = plan;
     const { from } = plan.system;
     this.#module =
@@ -156,15 +189,15 @@ class Simulation {
     });
   }
 
-  run(): SimulatedRun {
+  *run(): Slices<SimulatedRun> {
     try {
-      return this.#runToVerdict();
+      return yield* this.#runToVerdict();
     } finally {
       this.#record.close();
     }
   }
 
-  #runToVerdict(): SimulatedRun {
+  *#runToVerdict(): Slices<SimulatedRun> {
     const writer = this.#writer;
     const { onEvent, note, askGate, varied, reproduce, scenarioBase } = this.#options;
     const line = (text: string): void => {
@@ -174,6 +207,7 @@ class Simulation {
     const options = {
       plan: this.#plan,
       system: this.#system.system,
+      pauses: true,
       launched: this.#secrets?.launched.bind(this.#secrets),
       ...(writer === undefined && onEvent === undefined ? {} : { onEvent: line }),
     };
@@ -181,7 +215,7 @@ class Simulation {
     const cluster = !runsPrograms(options.system)
       ? createSimulatedCluster(options)
       : programSimulator().createProgramCluster({ ...options, module, onLog: (node, atMs, text) => this.#log(node, atMs, text) });
-    const outcome = skippedPhases(this.#options.expansion) ?? this.#system.withFailure(this.#phasesIn(cluster));
+    const outcome = skippedPhases(this.#options.expansion) ?? this.#system.withFailure(yield* this.#phasesIn(cluster));
     for (const message of [...this.#warnings, ...(cluster.warnings?.() ?? [])])
       this.#options.warn?.(this.#secrets?.mask(message) ?? message);
     const results = this.#record.results(outcome);
@@ -195,6 +229,7 @@ class Simulation {
       durationMs: Math.round(cluster.nowUs() / 1000),
       wallMs: Math.round(performance.now() - this.#wallStart),
       digest: cluster.journal.digest(),
+      interruption: this.#interruption,
       reproduce: reproduce(writer?.dir),
       scenarioBase,
       askGate,
@@ -214,7 +249,7 @@ class Simulation {
     };
   }
 
-  #phasesIn(cluster: SimulatedCluster): RunPhasesResult {
+  *#phasesIn(cluster: SimulatedCluster): Slices<RunPhasesResult> {
     const { system, workload } = this.#system;
     const record = this.#record;
     const { onTrace, onObservation } = this.#options;
@@ -264,6 +299,7 @@ class Simulation {
     drivePhases(options, begun, (ended) => {
       result = ended;
     });
+    yield* cluster.rest();
     cluster.close(() => undefined);
     return result;
   }
@@ -275,6 +311,17 @@ class Simulation {
     if (event.index === loadEnd?.event) this.#phases?.endLoad(loadEnd);
     // A finding in a trace comes between two events. The load ends at the next one, which a replay can find again.
     if (endsLoadOnViolation === true && this.#findingCount > 0) this.#phases?.endLoad({ event: event.index, reason: stoppedOnViolation });
+    if (this.#interruption === undefined) this.#interruptIfAsked(cluster, event);
+  }
+
+  /** Decides at an event of the history, which a replay can find again. */
+  #interruptIfAsked({ clock }: SimulatedCluster, { index }: HistoryEvent): void {
+    const recorded = this.#options.interruption;
+    const reason = index === recorded?.event ? recorded.reason : this.#whyInterrupt();
+    if (reason === undefined) return;
+    this.#interruption = { event: index, reason };
+    // Other listeners have yet to receive this event.
+    clock.timer(0, () => this.#phases?.interrupt(reason));
   }
 
   #log(node: NodeId, atMs: Ms, line: string): void {

@@ -542,6 +542,7 @@ export const verdictShape: Shape = {
   sometimes: 'data',
   starvation: { loadEndMs: 'own', duringLoad: 'data', afterLoad: 'data' },
   loadEnd: { event: 'own', reason: 'own' },
+  interruption: { event: 'own', reason: 'own' },
   discarded: 'own',
   missedLimits: limit,
   expected: 'own',

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import type { HistoryEvent, Plan, RunVerdict } from '../../core/index.ts';
 import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../run/plan/expand.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
@@ -116,7 +116,9 @@ describe('a failing simulated run', () => {
 
   it('is kept without changes if the search is interrupted at once', async () => {
     const plan = readPlan((await shrunkPlan('ack-before-fsync')).dir);
-    const { before, after, end, trials, dir } = shrunkOf(await shrink(plan, { interrupted: () => true }));
+    // The search begins when it first reads the time of its budget.
+    const now = vi.fn(() => 0);
+    const { before, after, end, trials, dir } = shrunkOf(await shrink(plan, { now, interrupted: () => now.mock.calls.length > 0 }));
     expect({ end, trials }).toEqual({ end: 'interrupted', trials: 0 });
     expect(after).toEqual(before);
     expect(existsSync(join(dir, 'report.html'))).toBe(true);

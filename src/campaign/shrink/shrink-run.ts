@@ -21,11 +21,10 @@ import {
   checkersFor,
   type Expansion,
   extractClientScript,
-  inNewTask,
   resolvePlan,
   type SimulatedRun,
   type SimulatedRunOptions,
-  simulateRun,
+  simulateInterruptibly,
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, firstFindingInClass } from './failure-class.ts';
 import {
@@ -109,7 +108,8 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
   const expansion = resolvePlan(options.plan, systems);
   const { system } = expansion;
-  const original = await repeatRun(expansion, recorded?.loadEnd, systems);
+  const original = await repeatRun(expansion, recorded?.loadEnd, systems, interrupted);
+  if (original.verdict.interruption !== undefined) return { notReproduced: 'the search was interrupted before the failure was reproduced' };
   const failure = classOfRun(recorded ?? original.verdict);
   if (failure === undefined) throw noViolation(original.plan, original.verdict);
 
@@ -127,7 +127,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
     progress?.({ ...latest, endsStep: true });
   };
   const searchOptions = (share: number): SearchOptions => ({
-    oracle: oracleFor(original.plan, failure, systems),
+    oracle: oracleFor(original.plan, failure, systems, interrupted),
     budgetMs: share * budgetMs - (now() - beganAtMs),
     now,
     interrupted,
@@ -177,13 +177,18 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
 }
 
 /** If the load was ended early, the result has a plan of that length, so that no trial takes the hours that the run did not. */
-async function repeatRun(expansion: Expansion, loadEnd: RunVerdict['loadEnd'], systems: Systems): Promise<SimulatedRun> {
-  const run = await simulate(expansion, { loadEnd });
-  if (loadEnd === undefined) return run;
+async function repeatRun(
+  expansion: Expansion,
+  loadEnd: RunVerdict['loadEnd'],
+  systems: Systems,
+  interrupted: () => boolean,
+): Promise<SimulatedRun> {
+  const run = await simulate(expansion, { loadEnd }, interrupted);
+  if (loadEnd === undefined || run.verdict.interruption !== undefined) return run;
   const { lastInvokedMs, lastCompletedMs, lastFaultMs } = timelineOf(run.history);
   const plan = withLoadCutAt(run.plan, Math.max(lastInvokedMs, lastCompletedMs, lastFaultMs) + 1, run.history);
   // Scenarios follow the time limit, so they would take another course. Their faults become fixed steps later.
-  return plan.aims === undefined ? simulate(resolvePlan(plan, systems)) : { ...run, plan };
+  return plan.aims === undefined ? simulate(resolvePlan(plan, systems), {}, interrupted) : { ...run, plan };
 }
 
 type FailedSimulation = SimulatedRun & { readonly finding: Finding };
@@ -245,7 +250,7 @@ function describeMiss({ build }: Plan, failure: FailureClass, verdict: RunVerdic
 }
 
 /** Runs a plan with only the checker of the failure class. The other checkers are not needed to find the failure again. */
-function oracleFor(original: Plan, failure: FailureClass, systems: Systems): (plan: Plan) => Promise<Trial> {
+function oracleFor(original: Plan, failure: FailureClass, systems: Systems, interrupted: () => boolean): (plan: Plan) => Promise<Trial> {
   const system = findSystem(systems, original.system);
   const checkers = checkersFor(system).has(failure.checker) ? [failure.checker] : [];
   return async (candidate) => {
@@ -253,11 +258,13 @@ function oracleFor(original: Plan, failure: FailureClass, systems: Systems): (pl
     const checkerBudgetMs = Math.min(candidate.limits.checkerBudgetMs, TRIAL_CHECKER_BUDGET_MS);
     const expansion = resolvable({ ...candidate, checkers, limits: { ...candidate.limits, checkerBudgetMs } }, systems);
     if (expansion === undefined) return { finding: undefined, history: [] };
-    const early = await simulate(expansion, { stopOnViolation: true });
+    const early = await simulate(expansion, { stopOnViolation: true }, interrupted);
+    if (early.verdict.interruption !== undefined) return { finding: undefined, history: [] };
     const finding = firstFindingInClass(failure, early.verdict.results);
     // Another rule of the same checker may have ended the run before the expected rule could fail.
     if (finding !== undefined || early.verdict.outcome !== 'violation') return { finding, history: early.history };
-    const full = await simulate(expansion);
+    const full = await simulate(expansion, {}, interrupted);
+    if (full.verdict.interruption !== undefined) return { finding: undefined, history: [] };
     return { finding: firstFindingInClass(failure, full.verdict.results), history: full.history };
   };
 }
@@ -323,10 +330,15 @@ async function keep(
   return { after, dir, digest, story, reproduce };
 }
 
-function simulate(expansion: Expansion, how: Omit<SimulatedRunOptions, 'expansion' | 'reproduce'> = {}): Promise<SimulatedRun> {
+/** Without `interrupted` the run goes on to its end, because the result of an interrupted search needs it. */
+function simulate(
+  expansion: Expansion,
+  how: Omit<SimulatedRunOptions, 'expansion' | 'reproduce'> = {},
+  interrupted?: () => boolean,
+): Promise<SimulatedRun> {
   const reproduce = (dir: string | undefined): string =>
     dir === undefined ? 'npx faultline replay' : `npx faultline replay ${quote(relative('', dir))}`;
-  return inNewTask(expansion.system, () => simulateRun({ expansion, reproduce, ...how }));
+  return simulateInterruptibly({ expansion, reproduce, ...how }, () => (interrupted?.() === true ? 'the search has ended' : undefined));
 }
 
 /** Each round removes something, so the rounds end by themselves. This limit only guards against a defect in a reduction. */

@@ -117,12 +117,12 @@ export function replayRun({ recorded, strict, systems = builtInSystems }: Replay
 
 const changedVerdict = 'both runs have the same digest, but verdict.json has another outcome: it was changed after the run';
 
-type Ending = Pick<SimulatedRunOptions, 'loadEnd' | 'endsLoadOnViolation'>;
+type Ending = Pick<SimulatedRunOptions, 'loadEnd' | 'endsLoadOnViolation' | 'interruption'>;
 
 /** Another build may show the violation at another event, so the load must go on until it has. */
 function endingOf(recorded: RunVerdict | undefined, sameBuild: boolean): Ending {
-  const loadEnd = recorded?.loadEnd;
-  return !sameBuild && loadEnd?.reason === stoppedOnViolation ? { endsLoadOnViolation: true } : { loadEnd };
+  const { loadEnd, interruption } = recorded ?? {};
+  return !sameBuild && loadEnd?.reason === stoppedOnViolation ? { endsLoadOnViolation: true } : { loadEnd, interruption };
 }
 
 function runAgainst(

@@ -15,7 +15,8 @@ import {
 import { leadingFinding } from '../../findings/index.ts';
 import { explainFailure } from '../../report/index.ts';
 import type { Expansion, SimulatedRun } from '../../run/index.ts';
-import { builtInSystems, openCheckers, simulateRun, summarize } from '../../run/index.ts';
+import { builtInSystems, openCheckers, simulateInterruptibly, simulateRun, summarize } from '../../run/index.ts';
+import { removeRuns } from '../../store/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawPlan, type ExploreStrategy, type Fixed, type SeedStrategies, strategyOfSeed, variationOf } from '../explore/index.ts';
 
@@ -246,14 +247,25 @@ interface KeepOptions {
   readonly root: string;
   readonly reproduce: (dir: string | undefined) => string;
   readonly scenarioBase?: string | undefined;
+  /** Once this returns a reason, the second run is abandoned, and the seed keeps no folder. */
+  readonly whyInterrupt?: () => string | undefined;
+}
+
+interface KeptRun {
+  readonly run: RunSummary;
+  readonly problem?: FaultlineError;
 }
 
 /**
  * Runs a failing seed once more, with a folder and a report. Both runs must be identical: otherwise no result of the simulation can be
  * trusted, and the run is `broken` with the code `not-deterministic`. Throws `FaultlineError` for a folder that cannot be written.
  */
-export function keepRun({ run, ...options }: KeepOptions): { readonly run: RunSummary; readonly problem?: FaultlineError } {
-  const { verdict } = simulateRun({ ...options, folderSeed: run.seed });
+export async function keepRun({ run, whyInterrupt, ...options }: KeepOptions): Promise<KeptRun> {
+  const { verdict } = await simulateInterruptibly({ ...options, folderSeed: run.seed }, whyInterrupt);
+  if (verdict.interruption !== undefined) {
+    if (verdict.dir !== undefined) removeRuns(options.root, [verdict.dir]);
+    return { run };
+  }
   const kept = { ...run, reproduce: verdict.reproduce, ...defined({ dir: verdict.dir, nextSteps: verdict.nextSteps }) };
   if (verdict.digest === run.digest && verdict.outcome === run.outcome) return { run: kept };
   const problem = notDeterministic(run, verdict);

@@ -101,7 +101,7 @@ class SeedSearch {
   async run(): Promise<SearchResult> {
     const { planted, seedsMax, jobs, signal } = this.#options;
     const trials = planted.flatMap((_, bug) => this.#firstSeeds().map((firstSeed) => () => this.#search(bug, firstSeed)));
-    const stop = (): void => this.#pool.limit(0);
+    const stop = (): void => this.#pool.limit(0, String(signal.reason));
     if (signal.aborted) stop();
     signal.addEventListener('abort', stop);
     try {

@@ -16,7 +16,6 @@ import {
 import {
   buildVerdict,
   type Expansion,
-  inNewTask,
   type JobLimit,
   type LocalRunOptions,
   namesPowerCuts,
@@ -25,7 +24,7 @@ import {
   type RunProgress,
   runLocally,
   Secrets,
-  simulateRun,
+  simulateInterruptibly,
   summarize,
   withoutPowerCuts,
 } from '../../run/index.ts';
@@ -34,7 +33,7 @@ import type { RunResult } from '../campaign-result.ts';
 import { Gate } from '../gate/index.ts';
 import { type PlannedRuns, type RunPosition, runPosition } from '../planned-runs.ts';
 import { asksForFileWatches, isWrongAnswer, whyPlainDisks } from './plain-disks.ts';
-import { openPool, type Pool, type PoolWorker } from './pool.ts';
+import { openPool, type Pool, type PoolWorker, whyAborted } from './pool.ts';
 import { runInProcess, SimulationProcess, type WorkerEvents } from './process.ts';
 
 export interface PlanPoolOptions {
@@ -156,10 +155,11 @@ async function simulate(run: ActiveRun, { expansion, position, found }: Try, opt
   if (run.simulations !== undefined) {
     observer.running?.(position, () => undefined);
     const job = { ...common, plan, gated, announcesFindings, reproduce: reproduce(undefined) };
-    return await run.simulations.simulate(expansion, job, found);
+    return await run.simulations.simulate(expansion, job, found, run.signal);
   }
   const simulation = { ...common, expansion, reproduce, askGate, warn: printWarning, found: announcesFindings ? found : undefined };
-  return await inNewTask(expansion.system, () => simulateRun(simulation).verdict);
+  const { verdict } = await simulateInterruptibly(simulation, () => whyAborted(run.signal));
+  return verdict;
 }
 
 /** See `plain-disks.ts`. The folder of a first try is kept only if it has a finding. */

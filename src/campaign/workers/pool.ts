@@ -5,9 +5,9 @@
 
 /** Jobs begin in the order of the calls, and end in any order. */
 export interface Pool<Job, Result> {
-  /** Undefined if the job was skipped. Rejects if workers cannot run at all. */
+  /** Undefined if the job was skipped or abandoned. Rejects if workers cannot run at all. */
   run(job: Job): Promise<Result | undefined>;
-  /** From now on, only the first `count` jobs may begin. With `why`, jobs that have begun are interrupted, if their worker can. */
+  /** From now on, only the first `count` jobs may begin. With `why`, jobs that have begun are interrupted. */
   limit(count: number, why?: string): void;
   close(): Promise<void>;
 }
@@ -21,8 +21,8 @@ export interface WorkerPool<Job, Result> extends Pool<Job, Result> {
 export interface PoolWorker<Job, Result> {
   /** Called before each job. Resolves when the job can begin at once: until then, it stays in the queue. */
   start?(): Promise<void>;
-  /** `signal` asks to end the job in good order, with a result. Its reason is a text. */
-  run(job: Job, signal: AbortSignal): Promise<Result>;
+  /** `signal` asks to end the job gracefully, with a result, or to abandon it. Its reason is a text. */
+  run(job: Job, signal: AbortSignal): Promise<Result | undefined>;
   close?(): Promise<void>;
 }
 
@@ -32,6 +32,11 @@ interface Request<Job, Result> {
   readonly job: Job;
   resolve(result: Result | undefined): void;
   reject(error: unknown): void;
+}
+
+/** The reason with which a pool or a campaign was interrupted; undefined until then. */
+export function whyAborted(signal: AbortSignal): string | undefined {
+  return signal.aborted ? String(signal.reason) : undefined;
 }
 
 /** `size`: how many workers may be busy now. */

@@ -4,12 +4,12 @@ import { exitCodes, FaultlineError, isJsonObject, type Ms, type Plan, type RunVe
 import {
   catchingUncaught,
   type HeldNodes,
-  inNewTask,
   openSystems,
   resolvePlan,
   runLocally,
   Secrets,
-  simulateRun,
+  type SimulatedRunOptions,
+  simulateInterruptibly,
 } from '../../run/index.ts';
 import { Gate } from '../gate/index.ts';
 import type { FromWorker, SimulationJob, ToWorker, WorkerJob } from './process.ts';
@@ -74,16 +74,16 @@ async function carryOut({ gated, holdsNodes, ...job }: WorkerJob): Promise<RunVe
 
 async function simulate({ plan, gated, reproduce, announcesFindings, ...job }: SimulationJob): Promise<RunVerdict> {
   const expansion = resolvePlan(plan, await openSystemOf(plan));
-  const run = (): RunVerdict =>
-    simulateRun({
-      ...job,
-      expansion,
-      reproduce: () => reproduce,
-      askGate: (summary) => new Gate(gated).judgeAlone(summary),
-      warn: (message) => send({ kind: 'warned', message }),
-      found: announcesFindings ? (checker, finding) => send({ kind: 'found', checker, finding }) : undefined,
-    }).verdict;
-  return await inNewTask(expansion.system, run);
+  const options: SimulatedRunOptions = {
+    ...job,
+    expansion,
+    reproduce: () => reproduce,
+    askGate: (summary) => new Gate(gated).judgeAlone(summary),
+    warn: (message) => send({ kind: 'warned', message }),
+    found: announcesFindings ? (checker, finding) => send({ kind: 'found', checker, finding }) : undefined,
+  };
+  const { verdict } = await simulateInterruptibly(options, () => whyInterrupted);
+  return verdict;
 }
 
 async function openSystemOf(plan: Plan): Promise<Systems> {

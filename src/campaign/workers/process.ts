@@ -101,9 +101,11 @@ export class SimulationProcess {
   #worker: WorkerProcess | undefined;
 
   /** Rejects if the process ends without a verdict. */
-  simulate(expansion: Expansion, job: SimulationJob, found: WorkerEvents['found']): Promise<RunVerdict> {
+  simulate(expansion: Expansion, job: SimulationJob, found: WorkerEvents['found'], signal: AbortSignal): Promise<RunVerdict> {
     if (this.#worker === undefined || this.#worker.hasEnded) this.#worker = new WorkerProcess(expansion);
-    return this.#worker.request({ kind: 'simulate', job }, (message) => {
+    const worker = this.#worker;
+    signal.onabort = () => worker.send({ kind: 'interrupt', why: String(signal.reason) });
+    return worker.request({ kind: 'simulate', job }, (message) => {
       if (message.kind === 'found') found(message.checker, message.finding);
       else if (message.kind === 'warned') printWarning(message.message);
     });

@@ -29,6 +29,9 @@ export interface SeedPoolOptions {
   readonly subject: SimSubject;
 }
 
+/** Undefined if the seed was abandoned. */
+type Answer = SeedResult | Error | undefined;
+
 type ThreadWorker = Required<PoolWorker<SimJob, SeedResult>>;
 
 export interface ThreadStart {
@@ -90,7 +93,7 @@ function threadWorker(subject: SimSubject, deaths: { count: number }): ThreadWor
   let thread: Worker | undefined;
   /** Why the thread has ended. */
   let death: Error | undefined;
-  let receive = (_: SeedResult | Error): void => {};
+  let receive = (_: Answer): void => {};
   let isClosed = false;
   return { start, run, close };
 
@@ -105,7 +108,10 @@ function threadWorker(subject: SimSubject, deaths: { count: number }): ThreadWor
     if (answer instanceof Error) throw workersFailed('a worker thread could not start', answer);
   }
 
-  async function run(job: SimJob): Promise<SeedResult> {
+  /** A seed has no folder, so nothing of an interrupted one could be kept. It is abandoned, and `close` ends its thread. */
+  async function run(job: SimJob, signal: AbortSignal): Promise<SeedResult | undefined> {
+    if (signal.aborted) return undefined;
+    signal.onabort = () => receive(undefined);
     Atomics.store(hasBegun, 0, 0);
     thread?.postMessage(job);
     const answer = await nextAnswer();
@@ -114,7 +120,7 @@ function threadWorker(subject: SimSubject, deaths: { count: number }): ThreadWor
     if (Atomics.load(hasBegun, 0) === 1) return seedOfDeath(subject, job, answer);
     // A module may end the thread between two seeds, for example in a timer. The seed is then not to blame.
     await start();
-    return await run(job);
+    return await run(job, signal);
   }
 
   async function close(): Promise<void> {
@@ -147,7 +153,7 @@ function threadWorker(subject: SimSubject, deaths: { count: number }): ThreadWor
   }
 
   /** The next message of the thread, or the error with which it has ended. */
-  function nextAnswer(): Promise<SeedResult | Error> {
+  function nextAnswer(): Promise<Answer> {
     return new Promise((resolve) => {
       receive = resolve;
       if (death !== undefined) resolve(death);

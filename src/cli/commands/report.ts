@@ -1,10 +1,10 @@
-import { closeSync, fstatSync, mkdirSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
+import { closeSync, fstatSync, mkdirSync, openSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { rebuildCampaignPage } from '../../campaign/index.ts';
 import { badInput, defined } from '../../core/index.ts';
 import { type ExportFormat, type ExportWindow, exportFormats } from '../../report/index.ts';
-import { exportRun, rebuildReport } from '../../run/index.ts';
+import { exportRun, rebuildReport, withTemporary } from '../../run/index.ts';
 import { findCampaign, temporaryBeside, writeAll } from '../../store/index.ts';
 import { parseDuration } from '../../suite/index.ts';
 import { standardOutput } from '../ending.ts';
@@ -88,7 +88,7 @@ async function exportRuns(folders: readonly string[], name: string, flags: Expor
     return toStandardOutput(pieces(only), format.fileName.endsWith('.csv'));
   }
   for (const [dir, file] of outputFilesOf(folders, format, flags.output)) {
-    writeAtomically(file, pieces(dir));
+    await writeAtomically(file, pieces(dir));
     standardOutput.write(`${file}\n`);
   }
 }
@@ -122,18 +122,17 @@ function outputFilesOf(folders: readonly string[], { fileName }: ExportFormat, o
 }
 
 /** The file appears only when it is complete. */
-function writeAtomically(file: string, pieces: Iterable<string>): void {
+function writeAtomically(file: string, pieces: Iterable<string>): Promise<void> {
   const unfinished = temporaryBeside(file);
-  const fd = orUnwritable('export-unwritable', file, () => openSync(unfinished, 'w'));
-  let isComplete = false;
-  try {
-    for (const text of inLargeChunks(pieces)) orUnwritable('export-unwritable', file, () => writeAll(fd, text));
-    isComplete = true;
-  } finally {
-    closeSync(fd);
-    if (!isComplete) rmSync(unfinished, { force: true });
-  }
-  orUnwritable('export-unwritable', file, () => renameSync(unfinished, file));
+  return withTemporary(unfinished, () => {
+    const fd = orUnwritable('export-unwritable', file, () => openSync(unfinished, 'w'));
+    try {
+      for (const text of inLargeChunks(pieces)) orUnwritable('export-unwritable', file, () => writeAll(fd, text));
+    } finally {
+      closeSync(fd);
+    }
+    orUnwritable('export-unwritable', file, () => renameSync(unfinished, file));
+  });
 }
 
 /** Waits for a slow reader, and stops if the reader goes away. Unless the output is a file, it may be the log of a CI job. */

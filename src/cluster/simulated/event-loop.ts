@@ -90,6 +90,17 @@ const HOUR_US = 3_600_000_000;
 export const MAX_WAITING_EVENTS = 1_000_000;
 /** Events that are at least this far in the future go to the heap `#far`. */
 const NEAR_US = 20_000;
+/** `run` asks whether to pause after this many events, because a look at the real clock costs as much as an event. */
+const EVENTS_PER_LOOK = 256;
+
+/** A slice lasts about this long in real time. */
+export const SLICE_MS = 250;
+
+/**
+ * A simulation that yields after each slice of real time, so that its thread can take signals. It yields only between two events, and the
+ * events are the same wherever that is.
+ */
+export type Slices<Result = void> = Generator<void, Result, void>;
 
 class Call extends SimulatedEvent {
   readonly #run: () => void;
@@ -114,6 +125,8 @@ export class EventLoop {
   readonly #far = new EventHeap();
   #sequence = 0;
   #stopped = false;
+  #instantUs = -1;
+  #atThisInstant = 0;
 
   at(timeUs: number, run: () => void): SimulatedEvent {
     return this.add(new Call(timeUs, run));
@@ -153,25 +166,25 @@ export class EventLoop {
     this.run();
   }
 
-  /** Runs until `stop` is called or no event is left. */
-  run(): void {
-    let instantUs = -1;
-    let atThisInstant = 0;
+  /** Runs until `stop` is called or no event is left. Returns true if it has paused before that, because `mustPause` said so. */
+  run(mustPause?: () => boolean): boolean {
     while (!this.#stopped) {
       const event = this.#take();
-      if (event === undefined) return;
-      if (event.timeUs !== instantUs) {
-        instantUs = event.timeUs;
-        atThisInstant = 0;
+      if (event === undefined) return false;
+      if (event.timeUs !== this.#instantUs) {
+        this.#instantUs = event.timeUs;
+        this.#atThisInstant = 0;
       }
-      atThisInstant += 1;
-      if (atThisInstant > MAX_EVENTS_AT_ONE_INSTANT) throw standsStill(event.timeUs);
+      this.#atThisInstant += 1;
+      if (this.#atThisInstant > MAX_EVENTS_AT_ONE_INSTANT) throw standsStill(event.timeUs);
       this.nowUs = event.timeUs;
       this.eventCount += 1;
       const isOverHourly = this.eventCount > MAX_EVENTS_PER_HOUR && this.eventCount > MAX_EVENTS_PER_HOUR * Math.ceil(this.nowUs / HOUR_US);
       if (isOverHourly || this.#near.size + this.#far.size > MAX_WAITING_EVENTS) throw this.#tooMany();
       event.happen();
+      if (this.eventCount % EVENTS_PER_LOOK === 0 && mustPause?.() === true) return !this.#stopped;
     }
+    return false;
   }
 
   clock(): Clock {

@@ -1,32 +1,33 @@
 import { FaultlineError } from '../../core/index.ts';
+import type { Slices } from './event-loop.ts';
 
 /** Globals with access to the real world. Their results would differ between two runs of the same plan. */
 const names = ['Date', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'performance', 'crypto', 'fetch'] as const;
 const processMethods = ['hrtime', 'nextTick'] as const;
 
-let depth = 0;
 let isAllowed = false;
 let touched: FaultlineError | undefined;
 
 /**
- * Blocks every global clock, timer and source of entropy while `simulation` runs. Code that uses one gets the error `real-world-touched`
- * with its name. This function throws the same error at the end, even if that code caught it, so that a node that ends because of it is
- * not reported as a crash of the system. References that code has kept from before are not blocked; the lint rules of protocol code
- * prevent them.
+ * Blocks every global clock, timer and source of entropy during each slice of `simulation`. Code that uses one gets the error
+ * `real-world-touched` with its name. This function throws the same error at the end, even if that code caught it, so that a node that ends
+ * because of it is not reported as a crash of the system. References that code has kept from before are not blocked; the lint rules of
+ * protocol code prevent them.
  */
-export function withoutRealWorld<Result>(simulation: () => Result): Result {
-  if (depth > 0) return simulation();
-  const kept = close();
-  depth += 1;
-  touched = undefined;
-  try {
-    const result = simulation();
-    if (touched !== undefined) throw touched;
-    return result;
-  } finally {
-    depth -= 1;
-    for (const open of kept) open();
+export function* withoutRealWorld(simulation: Slices): Slices {
+  let firstTouch: FaultlineError | undefined;
+  for (;;) {
+    const kept = close();
+    touched = firstTouch;
+    try {
+      if (simulation.next().done === true) break;
+    } finally {
+      firstTouch = touched;
+      for (const open of kept) open();
+    }
+    yield;
   }
+  if (firstTouch !== undefined) throw firstTouch;
 }
 
 /** Lifts the block for work of the harness whose result the simulation does not depend on, or that a replay gets from the record. */

@@ -1,8 +1,8 @@
+import { performance } from 'node:perf_hooks';
 import {
   defaultSimulation,
   FaultlineError,
   type NodeId,
-  type Plan,
   type Probe,
   type ResolvedSystem,
   type Response,
@@ -10,29 +10,26 @@ import {
 } from '../../core/index.ts';
 import { type Cluster, isRefusal, refusedNow, tooLate } from '../cluster.ts';
 import { SimulatedDisk } from './disk.ts';
-import { NodeClock } from './event-loop.ts';
+import { NodeClock, SLICE_MS, type Slices } from './event-loop.ts';
 import { withoutRealWorld } from './forbidden-globals.ts';
 import { PeerNetwork } from './peer-network.ts';
 import { ClientNetwork } from './simulated-connection.ts';
 import { SimulatedNode } from './simulated-node.ts';
-import { type SimulatedCluster, VirtualCluster } from './virtual-cluster.ts';
+import { type SimulatedCluster, VirtualCluster, type VirtualClusterOptions } from './virtual-cluster.ts';
 
 /** How long `ask` waits for a node that does not answer. */
 const ASK_TIMEOUT_MS = 1000;
 
-export interface SimulatedClusterOptions {
-  readonly plan: Plan;
+export interface SimulatedClusterOptions extends VirtualClusterOptions {
   readonly system: ResolvedSystem;
-  /** Called with a line for each event that the digest covers. */
-  readonly onEvent?: (line: string) => void;
 }
 
 type Base = VirtualCluster<SimulatedNode>;
 
-/** Creates a cluster in this thread. `drive` returns only after the whole run. */
+/** Creates a cluster in this thread. */
 export function createSimulatedCluster(options: SimulatedClusterOptions): SimulatedCluster {
   const { seed, simulation = defaultSimulation } = options.plan;
-  const base: Base = new VirtualCluster(options.plan, options.onEvent);
+  const base: Base = new VirtualCluster(options);
   const { nodes, members, loop, journal, table } = base;
   const clients = new ClientNetwork({ latencyMs: simulation.network.clientLatencyMs, loop, journal, table });
   const deliver = (from: NodeId, to: NodeId, bytes: Uint8Array): boolean => members.get(to)?.message(from, bytes) ?? false;
@@ -57,21 +54,32 @@ export function createSimulatedCluster(options: SimulatedClusterOptions): Simula
     start: (node, how, done) => void loop.soon(() => base.at(node).start(how, done)),
     connect: (thread, node) => clients.connect(thread, node, base.at(node)),
     ask: (node, probe, done, timeoutMs) => ask(base, node, probe, done, timeoutMs),
-    drive(main, done) {
-      try {
-        withoutRealWorld(() => {
-          main((error) => {
-            base.outcome ??= { error };
-            loop.stop();
-          });
-          loop.run();
-        });
-      } catch (error) {
-        base.outcome = { error: toError(error) };
-      }
-      done(base.driveError());
-    },
+    drive: (main, done) => base.driveSlices(simulate(base, main), done),
   };
+}
+
+type Main = Parameters<Cluster['drive']>[0];
+
+function* simulate(base: Base, main: Main): Slices {
+  try {
+    yield* withoutRealWorld(runEvents(base, main));
+  } catch (error) {
+    base.outcome = { error: toError(error) };
+  }
+}
+
+function* runEvents(base: Base, main: Main): Slices {
+  main((error) => {
+    base.outcome ??= { error };
+    base.loop.stop();
+  });
+  while (base.loop.run(sliceFromNow())) yield;
+}
+
+/** The result tells whether the slice is over. */
+function sliceFromNow(): () => boolean {
+  const endMs = performance.now() + SLICE_MS;
+  return () => performance.now() > endMs;
 }
 
 function createNode(node: NodeId, { plan, system }: SimulatedClusterOptions, base: Base, network: PeerNetwork, clients: ClientNetwork) {

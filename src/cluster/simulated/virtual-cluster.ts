@@ -4,7 +4,7 @@ import { createLinkTable, type LinkTable } from '../../network/index.ts';
 import type { Clocks, DiskRule, Disks, Processes } from '../capabilities.ts';
 import { type Cluster, type ClusterObserver, type LateStart, type NodeDeath, type NodeState, unknownNode } from '../cluster.ts';
 import type { DiskTally } from '../disk-model/index.ts';
-import { EventLoop } from './event-loop.ts';
+import { EventLoop, type Slices } from './event-loop.ts';
 import { Journal } from './journal.ts';
 
 export interface SimulatedCluster extends Cluster {
@@ -19,6 +19,16 @@ export interface SimulatedCluster extends Cluster {
   eventCount(): number;
   /** What the user should know about the run, whatever its verdict. */
   warnings?(): string[];
+  /** With the option `pauses`: what is left of the run after `drive` has returned. Its last slice calls back. */
+  rest(): Slices;
+}
+
+export interface VirtualClusterOptions {
+  readonly plan: Plan;
+  /** Called with a line for each event that the digest covers. */
+  readonly onEvent?: (line: string) => void;
+  /** `drive` only prepares the run, and the caller takes its slices from `rest`. Default: `drive` returns after the whole run. */
+  readonly pauses?: boolean;
 }
 
 interface VirtualNode {
@@ -50,8 +60,11 @@ export class VirtualCluster<Node extends VirtualNode> {
   readonly observers: ClusterObserver[] = [];
   /** Set when the run has ended. */
   outcome: { readonly error: Error | undefined } | undefined;
+  readonly #pauses: boolean;
+  #rest: Slices | undefined;
 
-  constructor({ seed, system }: Plan, onEvent: ((line: string) => void) | undefined) {
+  constructor({ plan: { seed, system }, onEvent, pauses = false }: VirtualClusterOptions) {
+    this.#pauses = pauses;
     this.nodes = nodesWithJobs(system);
     this.journal = new Journal(onEvent);
     this.table = createLinkTable({ seed, now: this.clock.now, after: this.clock.timer });
@@ -85,8 +98,22 @@ export class VirtualCluster<Node extends VirtualNode> {
     });
   }
 
-  /** The error with which `drive` calls back. */
-  driveError(): Error | undefined {
+  /** Carries out `drive`. `simulation` sets the outcome, and throws nothing. */
+  driveSlices(simulation: Slices, done: Done): void {
+    this.#rest = this.#untilDone(simulation, done);
+    if (!this.#pauses) Array.from(this.#rest);
+  }
+
+  *#untilDone(simulation: Slices, done: Done): Slices {
+    yield* simulation;
+    done(this.#driveError());
+  }
+
+  *#takeRest(): Slices {
+    if (this.#rest !== undefined) yield* this.#rest;
+  }
+
+  #driveError(): Error | undefined {
     return this.outcome
       ? this.outcome.error
       : new FaultlineError('nothing-left-to-happen', 'The run never ended: nothing was left to happen.');
@@ -104,6 +131,7 @@ export class VirtualCluster<Node extends VirtualNode> {
       links: this.table,
       capabilities: { can: () => true },
       journal,
+      rest: () => this.#takeRest(),
       nowUs: () => loop.nowUs,
       eventCount: () => loop.eventCount,
       processes: {

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { type Ms, messageOf, type RunVerdict, type Systems, type WorldName } from '../../core/index.ts';
 import { explainOutcome } from '../../report/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
@@ -8,6 +5,7 @@ import { runLocally } from '../local-run.ts';
 import { expandEntry } from '../plan/expand.ts';
 import { inNewTask } from '../plan/programs.ts';
 import { simulateRun } from '../simulated-run.ts';
+import { withTemporaryFolder } from '../temporary.ts';
 
 const CALM_MS: Ms = 2000;
 
@@ -37,13 +35,9 @@ export async function trySimulation(entry: SuiteEntry, systems: Systems, realWor
   return describeWorldDifference(simulated, await runOnProcesses(calm, systems, realWorld));
 }
 
-async function runOnProcesses(entry: SuiteEntry, systems: Systems, world: WorldName): Promise<RunVerdict> {
-  const root = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
-  try {
-    return await runLocally({ ...expandEntry(entry, 1, systems, world), root, reproduce: () => '', stopOnViolation: true });
-  } finally {
-    rmSync(root, { recursive: true, force: true });
-  }
+function runOnProcesses(entry: SuiteEntry, systems: Systems, world: WorldName): Promise<RunVerdict> {
+  const expansion = expandEntry(entry, 1, systems, world);
+  return withTemporaryFolder('faultline-doctor-', (root) => runLocally({ ...expansion, root, reproduce: () => '', stopOnViolation: true }));
 }
 
 /** A real run that decided nothing, as on a busy machine, says nothing about the simulation. */

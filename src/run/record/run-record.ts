@@ -90,6 +90,7 @@ interface EndedRun {
   readonly cpu?: CpuUse | undefined;
   readonly starvation?: RunVerdict['starvation'];
   readonly digest?: string;
+  readonly interruption?: RunVerdict['interruption'];
   readonly varied?: RunFigures['varied'];
   readonly systemVersion?: string;
   readonly images?: RunSummary['images'];

@@ -87,6 +87,7 @@ interface VerdictInput {
   readonly broken?: Error;
   readonly interrupted?: string;
   readonly loadEnd?: RunVerdict['loadEnd'];
+  readonly interruption?: RunVerdict['interruption'];
   /** Identifies what happened in a simulated run. */
   readonly digest?: string;
   readonly systemVersion?: string;
@@ -141,7 +142,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     ...defined({ nextSteps }),
     results,
     ...listFindings(results, outcome, input),
-    ...defined({ reason, starvation, loadEnd }),
+    ...defined({ reason, starvation, loadEnd, interruption: input.interruption }),
     ...(broken === undefined ? {} : { code: broken instanceof FaultlineError ? broken.code : 'harness-failed' }),
     ...(failedNodes.length === 0 ? {} : { failedNodes }),
     ...(remarks.length === 0 ? {} : { note: remarks.join('\n') }),

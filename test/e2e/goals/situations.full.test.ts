@@ -1,7 +1,7 @@
 /** Whole simulated runs of the reference Raft, in which the situation of a scenario does or cannot arise. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import { shrinkRun } from '../../../src/campaign/index.ts';
 import { registry } from '../../../src/scenarios/index.ts';
 import { parsePlan } from '../../../src/suite/index.ts';
@@ -160,7 +160,10 @@ describe('a connected majority that elects nobody', () => {
     const plan = parsePlan(readFileSync(join(systems.folder, 'results/latest/plan.json'), 'utf8'), 'plan.json');
     const root = join(systems.folder, 'results');
     const shrink = async (isInterrupted: boolean) => {
-      const result = await shrinkRun({ plan, recorded: verdict, root, budgetMs: 1, now: () => 0, interrupted: () => isInterrupted });
+      // The search begins when it first reads the time of its budget.
+      const now = vi.fn(() => 0);
+      const interrupted = (): boolean => isInterrupted && now.mock.calls.length > 0;
+      const result = await shrinkRun({ plan, recorded: verdict, root, budgetMs: 1, now, interrupted });
       return 'shrunk' in result ? result.shrunk : expect.fail(result.notReproduced);
     };
     const { before, after } = await shrink(false);

@@ -1,12 +1,13 @@
 /**
  * Node's own modules reach the world through a few methods. While a simulation runs, these are replaced: called by a simulated process, they
- * act in its world. A simulation runs in one piece, so no other code sees the replacements.
+ * act in its world. Called by other code, as between the slices of a simulation, they do what they did before.
  */
 import { EventEmitter } from 'node:events';
 import http, { IncomingMessage, OutgoingMessage } from 'node:http';
 import https from 'node:https';
 import { Server, Socket } from 'node:net';
 import tls from 'node:tls';
+import type { Slices } from '../event-loop.ts';
 import { adopt, adoptResult } from './adopt.ts';
 import { withSourcePositions } from './refusals.ts';
 import type { RunningProcess } from './running-process.ts';
@@ -100,7 +101,8 @@ const getterSlots = stampGetters.map(([owner, key, replacement]) => {
   return { owner, key, original, patched: { ...original, get } };
 });
 
-export function withHostPatches<Result>(simulation: () => Result): Result {
+/** A thread can have only one such simulation at a time. */
+export function* withHostPatches(simulation: Slices): Slices {
   // Their state is noted without the replacements.
   for (const patched of patchedClasses) remembered(patched);
   noteSharedSettings();
@@ -112,7 +114,7 @@ export function withHostPatches<Result>(simulation: () => Result): Result {
   }
   for (const { owner, key, patched } of getterSlots) Object.defineProperty(owner, key, patched);
   try {
-    return simulation();
+    yield* simulation;
   } finally {
     for (const { owner, key, original } of getterSlots) Object.defineProperty(owner, key, original);
     for (const { owner, key, original } of slots) Reflect.set(owner, key, original);

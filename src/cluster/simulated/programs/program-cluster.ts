@@ -8,7 +8,6 @@ import {
   isTraced,
   type JsonObject,
   type NodeId,
-  type Plan,
   type Probe,
   type ResolvedSystem,
   type RunningCluster,
@@ -20,7 +19,8 @@ import {
 } from '../../../core/index.ts';
 import { readServiceCredentials, type StdioRouter } from '../../../network/index.ts';
 import type { StartOptions } from '../../cluster.ts';
-import { type SimulatedCluster, VirtualCluster } from '../virtual-cluster.ts';
+import type { Slices } from '../event-loop.ts';
+import { type SimulatedCluster, VirtualCluster, type VirtualClusterOptions } from '../virtual-cluster.ts';
 import { ProgramClock } from './clocks.ts';
 import { FileSystem } from './file-system.ts';
 import { withHostPatches } from './host-patches.ts';
@@ -48,21 +48,18 @@ const AMBUSH_US = 100_000;
 const AMBUSH_CALLS_MAX = 4;
 const UP_POLL_MS = 10;
 
-export interface ProgramClusterOptions {
-  readonly plan: Plan;
+export interface ProgramClusterOptions extends VirtualClusterOptions {
   /** The system of `module.bridge`. */
   readonly system: ResolvedSystem;
   /** Absent for a built-in system: its nodes are on standard streams, and its clients need no process. */
   readonly module: ModuleProcess | undefined;
-  /** Called with a line for each event that the digest covers. */
-  readonly onEvent?: (line: string) => void;
   /** Called with the command of each boot. */
   readonly launched?: ProgramNodeOptions['launched'];
   /** Called with each line of a node's output, and its virtual time. */
   readonly onLog?: (node: NodeId, atMs: number, line: string) => void;
 }
 
-/** Creates a cluster of Node programs in this thread. `drive` returns only after the whole run, and must not be called in a promise job. */
+/** Creates a cluster of Node programs in this thread. No slice of its run may begin in a promise job. */
 export function createProgramCluster(options: ProgramClusterOptions): SimulatedCluster {
   return new ProgramCluster(options).calls();
 }
@@ -78,8 +75,8 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
   #killCount = 0;
 
   constructor(options: ProgramClusterOptions) {
-    const { plan, system, module, onEvent } = options;
-    super(plan, onEvent);
+    const { plan, system, module } = options;
+    super(options);
     const { nodes, loop, journal, table, observers } = this;
     this.#options = options;
     this.#world = { seed: plan.seed, plan: plan.simulation ?? defaultSimulation, loop, journal };
@@ -137,15 +134,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
       connect: (thread, node) => router?.connect(thread, node) ?? this.#ownProcess().connect(node, this.#clientAliasOf(thread, node)),
       address: (thread, node, done) => process.nextTick(() => done(undefined, loopbackAddress(this.#clientAliasOf(thread, node)))),
       ask: (node, probe, done, timeoutMs) => this.#ask(node, probe, done, timeoutMs),
-      drive: (main, done) => {
-        try {
-          expectNewTask();
-          withHostPatches(() => this.#simulate(main));
-        } catch (error) {
-          this.#finish(toError(error));
-        }
-        done(this.driveError());
-      },
+      drive: (main, done) => this.driveSlices(this.#simulate(main), done),
     };
   }
 
@@ -178,7 +167,16 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     });
   }
 
-  #simulate(main: (finish: (error?: Error) => void) => void): void {
+  *#simulate(main: (finish: (error?: Error) => void) => void): Slices {
+    try {
+      expectNewTask();
+      yield* withHostPatches(this.#runEvents(main));
+    } catch (error) {
+      this.#finish(toError(error));
+    }
+  }
+
+  *#runEvents(main: (finish: (error?: Error) => void) => void): Slices {
     const { plan, system, module } = this.#options;
     const { loop, members } = this;
     const finish = (error?: Error): void => this.#finish(error);
@@ -197,7 +195,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     };
     loop.soon(() => (module === undefined ? main(finish) : module.start(place, credentialsOf, () => main(finish))));
     try {
-      runWatched(loop, () => this.outcome !== undefined);
+      yield* runWatched(loop, () => this.outcome !== undefined);
     } finally {
       module?.end();
       for (const member of members.values()) member.process?.abandon();

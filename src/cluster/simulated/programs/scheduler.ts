@@ -6,13 +6,11 @@ import { createRequire } from 'node:module';
 import { performance } from 'node:perf_hooks';
 import { Script } from 'node:vm';
 import { FaultlineError } from '../../../core/index.ts';
-import type { EventLoop } from '../event-loop.ts';
+import { type EventLoop, SLICE_MS, type Slices } from '../event-loop.ts';
 import type { RunningProcess } from './running-process.ts';
 
 /** More ticks than this after one callback are an endless loop. */
 export const TICKS_MAX = 2_000_000;
-/** The watchdog is started again after this much real time, so that only a single step can exceed its limit. */
-const SLICE_MS = 250;
 export const STEP_SECONDS_DEFAULT = 60;
 
 /** Runs Node's own tick queue, the microtasks, and the handlers of unhandled rejections. */
@@ -101,8 +99,11 @@ export function expectNewTask(): void {
 const CALLEE = Symbol.for('faultline.watched');
 const caller = new Script(`globalThis[Symbol.for('faultline.watched')]()`);
 
-/** Runs the loop until `isOver` or its last event. A step that takes too much real time is interrupted, except under a debugger. */
-export function runWatched(loop: EventLoop, isOver: () => boolean): void {
+/**
+ * Runs the loop until `isOver` or its last event. A step that takes too much real time is interrupted, except under a debugger. The
+ * watchdog starts again with each slice, so only a single step can exceed its limit.
+ */
+export function* runWatched(loop: EventLoop, isOver: () => boolean): Slices {
   const seconds = Number(process.env['FAULTLINE_STEP_SECONDS']) || STEP_SECONDS_DEFAULT;
   const limit = isDebugged() ? {} : { timeout: Math.ceil(seconds * 1000) + SLICE_MS };
   Reflect.set(globalThis, CALLEE, () => loop.proceed());
@@ -111,6 +112,7 @@ export function runWatched(loop: EventLoop, isOver: () => boolean): void {
       slice = { loop, endsAt: performance.now() + SLICE_MS, isOver: false };
       caller.runInThisContext({ ...limit, displayErrors: false });
       if (!slice.isOver) return;
+      yield;
     }
   } catch (error) {
     if (Object(error).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;

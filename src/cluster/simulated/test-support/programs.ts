@@ -81,7 +81,7 @@ function simulate(script: string, seed: number, start: Start | undefined): strin
   try {
     expectNewTask();
     loop.soon(() => boot.start());
-    withHostPatches(() => runWatched(loop, () => outcome !== undefined));
+    Array.from(withHostPatches(runWatched(loop, () => outcome !== undefined)));
   } catch (error) {
     end(error as Error);
   }
