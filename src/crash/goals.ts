@@ -1,5 +1,5 @@
 /** What a crash search must show to earn a pass. */
-import type { CrashKind, Goal } from '../core/index.ts';
+import { type CrashKind, crashKinds, type Goal } from '../core/index.ts';
 import { crashKindNames, formatCount, plural } from '../report/index.ts';
 import type { Program } from './program.ts';
 import type { CrashRecord } from './record.ts';
@@ -27,6 +27,19 @@ export const backgroundGoal: Goal = {
   lack: 'The workload left processes running, which were killed.',
   advice: 'Let the workload stop its processes, and wait for them.',
 };
+
+/** Names the kinds of crash that the search leaves out. The advice keeps the others, because some findings need two kinds. */
+export function untriedKindGoals(tried: readonly CrashKind[], untolerated: readonly CrashKind[]): Goal[] {
+  const possible = crashKinds.filter((kind) => tried.includes(kind) || !untolerated.includes(kind));
+  return crashKinds
+    .filter((kind) => !tried.includes(kind))
+    .map((kind): Goal => {
+      const name = crashKindNames[kind];
+      const goal = { what: `the program is tried with ${name}`, test: name, required: false, lack: `The search has no ${name}.` };
+      if (!untolerated.includes(kind)) return { ...goal, advice: `Try --nemesis ${possible.join(',')}`, hasRemedy: true };
+      return { ...goal, advice: `The system does not promise to survive them; --nemesis ${kind} tries them anyway` };
+    });
+}
 
 /** The kind of operation that a crash at this point tests: the one that fails, or else the one before. Empty if there is none. */
 export function classAt(record: CrashRecord, point: number, kind: CrashKind): string {

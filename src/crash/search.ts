@@ -27,7 +27,7 @@ import { recordWithOwnBuffers, requireFlushedLines } from './buffering.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
 import { Crossings, crossingAdvice, describeCrossing, recordWithCrossings } from './crossings.ts';
-import { backgroundGoal, changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN, writeBackGoal } from './goals.ts';
+import { backgroundGoal, changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN, untriedKindGoals, writeBackGoal } from './goals.ts';
 import { keepFinding } from './kept-finding.ts';
 import { createCrashProgram, type ProgramSpec } from './program.ts';
 import type { CrashRecord, State } from './record.ts';
@@ -53,6 +53,8 @@ const JOBS_PER_CORE_MAX = 8;
 export interface SearchOptions {
   readonly program: ProgramSpec;
   readonly kinds: readonly CrashKind[];
+  /** The kinds that a system does not promise to survive. A pass does not advise them. */
+  readonly untolerated?: readonly CrashKind[];
   readonly fileSystem: Model;
   /** Counts from the first crash. Failures are explained beyond it until there is one finding. */
   readonly budgetMs: Ms;
@@ -214,7 +216,9 @@ class Search {
     const ofPoints = [...this.#covered].flatMap(([kind, covered]) => pointGoals(record, this.#points, kind, covered));
     const ofMapping = this.#realKillCount === undefined ? [] : [mappingGoal(this.#realKillCount)];
     if (this.#covered.has('power-cut') && record.hasWriteBackFrom(0)) ofMapping.push(writeBackGoal);
-    const goals = [...this.#workloadGoals, ...this.#controlGoals, ...(Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [])];
+    const ofSearch = Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [];
+    const ofKinds = untriedKindGoals(this.#options.kinds, this.#options.untolerated ?? []);
+    const goals = [...this.#workloadGoals, ...this.#controlGoals, ...ofSearch, ...ofKinds];
     const failingPoints = consecutiveRanges([...this.#failingPoints].sort((a, b) => a - b));
     return { ...this.#progress(), ...(this.#findings.length > 0 && { failingPoints }), goals: [...this.#crossings.goals(), ...goals] };
   }

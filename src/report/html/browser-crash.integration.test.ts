@@ -45,4 +45,11 @@ describe.skipIf(!hasBrowser())('the page of a crash search', () => {
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(360);
     expect(complaints).toEqual([]);
   });
+
+  it('names what a pass has not tried, and how to try it', async () => {
+    const goals = [{ what: 'I/O errors are tried', test: 'I/O errors', required: false, advice: 'Try --nemesis io-error' }];
+    const run = { ...summarizeCrashSearch({ ...result, findings: [], goals }), seed: 1, reproduce: 'npx faultline crash' };
+    const { page } = await open('pass.html', (template) => renderCrashSearch(run, { template }));
+    expect(await page.locator('.overview').textContent()).toBe('Not testedI/O errors. Try --nemesis io-error');
+  });
 });

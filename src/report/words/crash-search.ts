@@ -5,7 +5,6 @@ import {
   type CrashResult,
   classOfCrash,
   type DistinctFinding,
-  describeUntested,
   isCrashViolation,
   isKnown,
   type KnownFinding,
@@ -37,6 +36,7 @@ export function summarizeCrashSearch(crash: CrashResult, known: readonly KnownFi
   const facts = (lead === undefined ? [] : crashFindingFacts(lead)).flatMap(([label, lines]) =>
     label === 'operations' ? [] : `${label}: ${lines[0]}`,
   );
+  const advice = adviceOnGoals(crash, outcome).map((text) => `try: ${text}`);
   const coverage = `Covered ${describeCoverage(crash)}.`;
   return {
     outcome,
@@ -47,7 +47,7 @@ export function summarizeCrashSearch(crash: CrashResult, known: readonly KnownFi
     ...(distinct.length > 0 && { findings: distinct }),
     ...(unmatched.length > 0 && { unmatched }),
     headline: outcome === 'violation' ? (lead?.headline ?? '') : headlines[outcome],
-    explanation: [...facts, ...others, ...doubts, ...goalFacts(crash, outcome).map((fact) => fact.join(': ')), coverage].join('\n'),
+    explanation: [...facts, ...others, ...doubts, ...advice, coverage].join('\n'),
     ...(goals && { goals }),
     ...(crash.notes.length > 0 && { note: crash.notes.join('\n') }),
     ...(lead && { leading: { checker: 'crash-points', rule: lead.rule, anomaly: lead.anomaly, title: 'the check fails after a crash' } }),
@@ -71,11 +71,9 @@ export function doubtsOf({ findings, doubts, goals }: CrashResult): string[] {
   return [...doubts, ...(isViolation ? [] : openGoals(goals).flatMap(({ lack }) => lack ?? []))];
 }
 
-/** What a pass leaves open, or what would let an inconclusive search meet its goals. */
-export function goalFacts({ goals }: CrashResult, outcome: RunSummary['outcome']): (readonly [label: string, text: string])[] {
-  const untested = outcome === 'pass' ? describeUntested(goals) : undefined;
-  if (untested !== undefined) return [['not tested', untested]];
-  return outcome === 'inconclusive' ? [...new Set(openGoals(goals).map(({ advice }) => advice))].map((advice) => ['try', advice]) : [];
+/** What would let an inconclusive search meet its goals. */
+export function adviceOnGoals({ goals }: CrashResult, outcome: RunSummary['outcome']): string[] {
+  return outcome === 'inconclusive' ? [...new Set(openGoals(goals).map(({ advice }) => advice))] : [];
 }
 
 /** `40 of 91 points (kills at 91, power cuts at 40) in 312 different states`. */

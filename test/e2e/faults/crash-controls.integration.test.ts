@@ -1,5 +1,5 @@
 /** Passes and controls for `faultline crash`. A search tries every crash point, so a control needs no luck. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { hasProgram, reportMissing } from '../../../nodes/test-support/programs.ts';
@@ -29,6 +29,22 @@ describe.skipIf(missing !== undefined)('a program that saves a file', () => {
   it('passes if it syncs the file and its folder', async () => {
     const result = await saveAndSync('{dir}/note {dir}');
     expect(result, result.stderr).toMatchObject({ code: 0, findings: [] });
+  });
+
+  const synced = ['--run', 'echo text > {dir}/note && sync {dir}/note {dir} && echo saved', '--check', checkNote, '--jobs', '1'];
+
+  it('has a pass that names the kinds of crash that were not tried, with every reporter', async () => {
+    const files = { junit: 'untried.xml', markdown: 'untried.md', text: 'untried.txt' };
+    const reporters = Object.entries(files).map(([name, file]) => `--reporter=${name}=${file}`);
+    const { code, stderr } = await search(folder.path, ...synced, '--nemesis', 'kill', ...reporters);
+    expect(code, stderr).toBe(0);
+    const texts = Object.values(files).map((file) => readFileSync(join(folder.path, file), 'utf8').replaceAll(/[\\`]/g, ''));
+    for (const text of [stderr, ...texts]) expect(text).toContain('power cuts; I/O errors. Try --nemesis kill,power-cut,io-error');
+  });
+
+  it('has a pass that names no kind of crash if it follows that advice', async () => {
+    const result = await search(folder.path, ...synced, '--nemesis', 'kill,power-cut,io-error');
+    expect(result, result.stderr).toMatchObject({ code: 0, stderr: expect.not.stringContaining('not tested') });
   });
 
   it('is caught if it syncs only the folder', async () => {

@@ -359,7 +359,7 @@ elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.li
       code: 0,
       stderr: expect.stringContaining('not tested  durability'),
     });
-    expect(await shell(run, check('stored'), ...setUp)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('not tested') });
+    expect(await shell(run, check('stored'), ...setUp)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('durability') });
   });
 
   it('cuts the power after a step that has ignored the error of a directory sync', async () => {

@@ -33,7 +33,7 @@ const MAINTENANCE_MS: Ms = 800;
 /** These checkers measure the load, and do not judge the recovery. */
 const measuring = ['statistics', 'performance'];
 
-export type CrashProgram = Pick<SearchOptions, 'program' | 'kinds' | 'fileSystem'> & { readonly name: string };
+export type CrashProgram = Pick<SearchOptions, 'program' | 'kinds' | 'untolerated' | 'fileSystem'> & { readonly name: string };
 
 export async function crashProgramOf({ nemesis, ...flags }: CrashFlags): Promise<CrashProgram> {
   const { run, check, setUp } = flags;
@@ -98,10 +98,12 @@ async function systemProgram(
   };
   const { plan } = resolvePlan(buildPlan(entry, seed, systems, world), systems);
   const ofServices = nodesWithJobs(plan.system).map((node) => [diskOf(node), serviceOf(system, node).nodes.fileSystem]);
+  const survivesPowerCuts = isTolerated(system, 'power-cut', config);
   return {
     name,
     program: { plan },
-    kinds: kinds ?? (['kill', 'power-cut'] as const).filter((kind) => kind === 'kill' || isTolerated(system, kind, config)),
+    kinds: kinds ?? (survivesPowerCuts ? ['kill', 'power-cut'] : ['kill']),
+    untolerated: survivesPowerCuts ? [] : ['power-cut'],
     fileSystem: flags.fileSystem === undefined ? Object.fromEntries(ofServices) : fileSystem,
   };
 }

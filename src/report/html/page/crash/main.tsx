@@ -3,11 +3,12 @@
 import { render, type VNode } from 'preact';
 import type { CrashFinding, RunSummary, RunVerdict } from '../../../../core/index.ts';
 import {
+  adviceOnGoals,
   crashFindingFacts,
   describeCoverage,
   doubtsOf,
   formatDuration,
-  goalFacts,
+  overviewOfRun,
   overviewRows,
   plural,
   readable,
@@ -33,8 +34,7 @@ function Search({ run }: { readonly run: RunSummary & Partial<Pick<RunVerdict, '
   const points = crash?.failingPoints?.map(([from, to]) => (from === to ? from : `${from} to ${to}`)) ?? [];
   const failing = points.length === 0 ? [] : [{ label: 'seen to fail', lines: [`after operation ${points.join(', ')}`] }];
   const { findings = [], notes = [], operations = 0 } = crash ?? {};
-  const doubts =
-    crash === undefined ? [] : [...doubtsOf(crash), ...goalFacts(crash, outcome).map(([label, text]) => `(${label}: ${text})`)];
+  const doubts = crash === undefined ? [] : [...doubtsOf(crash), ...adviceOnGoals(crash, outcome).map((text) => `(try: ${text})`)];
   return (
     <>
       <header>
@@ -49,7 +49,7 @@ function Search({ run }: { readonly run: RunSummary & Partial<Pick<RunVerdict, '
             The workload made {plural(operations, 'file operation')}. The search covered {crash && describeCoverage(crash)}, in{' '}
             {formatDuration(durationMs)}. {readable([...doubts, ...notes].join(' '))}
           </p>
-          <OverviewList rows={[...failing, ...overviewRows(run, () => true)]} />
+          <OverviewList rows={[...failing, ...overviewRows({ ...run, untested: overviewOfRun(run).untested }, () => true)]} />
           <p class="command">
             <code>{readable(reproduce)}</code>
           </p>
