@@ -3,7 +3,7 @@ import { raft } from '../../nodes/raft/system.ts';
 import { type FaultStep, type Host, type Plan, planFormat, type SimulatedLaunch, type System } from '../core/index.ts';
 import { resolved } from '../system/test-support/resolve.ts';
 import { type Expansion, resolvePlan } from './plan/expand.ts';
-import { simulateRun } from './simulated-run.ts';
+import { simulateInterruptibly, simulateRun } from './simulated-run.ts';
 
 const entropy = Math.random;
 
@@ -17,6 +17,27 @@ describe('a run in the simulated world', () => {
     expect(two.lines).toEqual(one.lines);
     expect(two.verdict.digest).toBe(one.verdict.digest);
     expect(two.eventCount).toBe(one.eventCount);
+  });
+
+  it('is the same if other code runs between its slices, which may use the real clock', async () => {
+    const plan = planOf(1);
+    const options = { expansion: resolvePlan({ ...plan, phases: { ...plan.phases, safetyMs: 60_000 } }), reproduce: () => '' };
+    let lineCount = 0;
+    const timesByLine = new Map<number, number>();
+    const timer = setInterval(() => timesByLine.set(lineCount, Date.now()), 1);
+    const sliced = await simulateInterruptibly({ ...options, onEvent: () => void lineCount++ }).finally(() => clearInterval(timer));
+    expect([...timesByLine.keys()].some((count) => count > 0 && count < lineCount)).toBe(true);
+    expect(sliced.verdict).toMatchObject({ outcome: 'pass', digest: simulateRun(options).verdict.digest });
+  });
+
+  it('ends gracefully at whichever event it is interrupted', () => {
+    const expansion = resolvePlan(planOf(1));
+    const { history } = simulateRun({ expansion, reproduce: () => '' });
+    const ofNemesis = history.filter(({ process }) => process === 'nemesis').slice(0, -1);
+    for (const { index } of ofNemesis) {
+      const { verdict } = simulateRun({ expansion, reproduce: () => '', interruption: { event: index, reason: 'Ctrl-C' } });
+      expect(verdict, `event ${index}`).toMatchObject({ outcome: 'inconclusive', reason: 'Ctrl-C' });
+    }
   });
 
   it('has its duration in virtual time and in real time', () => {
