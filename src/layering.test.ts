@@ -9,6 +9,7 @@ import { describe, expect, it } from 'vitest';
  */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/core': [],
+  'src/outputs': ['src/core'],
   'src/network': ['src/runtime', 'src/core'],
   'src/cluster': ['src/network', 'src/runtime', 'src/core'],
   'src/cluster/disk-model': ['src/core'],
@@ -18,7 +19,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/cluster/namespaces': ['src/cluster/local', 'src/images', 'src/network', 'src/core'],
   'src/cluster/simulated': ['src/cluster/disk-model', 'src/cluster', 'src/network', 'src/runtime', 'src/core'],
   'src/formats': ['src/core'],
-  'src/suite': ['src/formats', 'src/core'],
+  'src/suite': ['src/outputs', 'src/formats', 'src/core'],
   'src/compose': ['src/suite', 'src/core'],
   // What `import 'faultline/system'` gives a module of the user's: it may know nothing of the harness.
   'src/system': ['src/state-machine', 'src/runtime', 'src/core'],
@@ -28,12 +29,13 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/nemesis': ['src/agenda', 'src/scenarios', 'src/cluster', 'src/network', 'src/core'],
   'src/application': ['src/compose', 'src/images', 'src/suite', 'src/system', 'src/network', 'src/core'],
   'src/images': ['src/core'],
-  'src/store': ['src/formats', 'src/core'],
+  'src/store': ['src/outputs', 'src/formats', 'src/core'],
   'src/secrets': ['src/cluster/local', 'src/core'],
   'src/findings': ['src/core'],
-  'src/report': ['src/findings', 'src/core'],
+  'src/report': ['src/outputs', 'src/findings', 'src/core'],
   'src/serve': ['src/report', 'src/findings', 'src/store', 'src/formats', 'src/core'],
   'src/run': [
+    'src/outputs',
     'src/secrets',
     'src/application',
     'src/images',
@@ -55,6 +57,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/core',
   ],
   'src/campaign': [
+    'src/outputs',
     'src/run',
     'src/suite',
     'src/agenda',
@@ -79,6 +82,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/core',
   ],
   'src/cli': [
+    'src/outputs',
     'src/application',
     'src/campaign',
     'src/compose',

@@ -37,7 +37,7 @@ export {
   gatedEntries,
   type NewBaseline,
   planHashOf,
-  requireReplaceable,
+  requireReplaceableBaseline,
   updateBaselines,
   writeBaseline,
 } from './gate/index.ts';

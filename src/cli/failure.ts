@@ -1,7 +1,9 @@
 import { CommanderError } from 'commander';
 import { badUsageExitCode, type CampaignSummary, defined, exitCodes, FaultlineError, formatLocation, withGate } from '../core/index.ts';
+import { isAnOutputAnInput } from '../outputs/index.ts';
 import { hasOpenedModules, Secrets } from '../run/index.ts';
 import { resultsSoFar } from './ending.ts';
+import { rawOptionValues } from './options/raw-arguments.ts';
 import { escapeForLog } from './output/job-log.ts';
 import { campaignReporters, emitCampaign, parseReporters, type Reporter } from './output/reporters.ts';
 
@@ -27,7 +29,7 @@ export function reportFailure(error: unknown, argv: readonly string[]): number {
   };
   const document = { summary, suite: `faultline ${argv[2] ?? ''}`.trim(), startedAt: new Date(), reasons: [] };
   // The text was already printed above.
-  const reporters = reportersIn(argv).filter(({ name, file }) => name !== 'text' || file !== undefined);
+  const reporters = reportersIn(argv).filter(({ name, file }) => (file === undefined ? name !== 'text' : !isAnOutputAnInput()));
   return emitCampaign(reporters, document, { fileText: () => `${failure.message}\n` });
 }
 
@@ -51,14 +53,6 @@ function secretsIn(argv: readonly string[]): Secrets {
     return at < 0 ? [text, process.env[text] ?? ''] : [text.slice(0, at), text.slice(at + 1)];
   });
   return new Secrets(Object.fromEntries(variables));
-}
-
-/** Usage errors come before options are parsed, so this reads the raw arguments. */
-function rawOptionValues(argv: readonly string[], option: string): string[] {
-  return argv.flatMap((arg, i) => {
-    const value = arg === option ? argv[i + 1] : arg.startsWith(`${option}=`) ? arg.slice(option.length + 1) : undefined;
-    return value === undefined ? [] : [value];
-  });
 }
 
 /** Invalid reporters are ignored. */

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Command, CommanderError } from 'commander';
 import { badUsageExitCode, packageUrl } from '../core/index.ts';
 import { beginCommand, keepStandardOutput } from './ending.ts';
+import { declareOutputs } from './options/raw-arguments.ts';
 
 interface CommandEntry {
   readonly name: string;
@@ -114,6 +115,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<number> {
   process.exitCode = undefined;
   beginCommand();
   try {
+    declareOutputs(argv.slice(2));
     const program = (await createProgram(argv.slice(2))).hook('preAction', keepStandardOutput);
     await program.parseAsync(argv);
     return Number(process.exitCode ?? 0);

@@ -16,6 +16,7 @@ export {
 } from './data/index.ts';
 export { type ExportFormat, type ExportSource, type ExportWindow, exportFormats } from './export/index.ts';
 export { type BundleVersions, renderIssue } from './export/issue-text.ts';
+export { bugTableKinds, campaignPageKind } from './file-kinds.ts';
 export { renderAnnotations, stepSummary } from './github.ts';
 export { renderBugs, renderCampaign, renderCrashSearch, renderHistories, renderReport } from './html/index.ts';
 export { renderJunit } from './junit.ts';

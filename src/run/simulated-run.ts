@@ -130,6 +130,7 @@ function* slicesOfRun(options: SimulatedRunOptions, whyInterrupt: WhyInterrupt):
     startedAt: new Date(),
     ...defined({ seed: folderSeed }),
   });
+  for (const warning of writer.warnings) options.warn?.(warning);
   try {
     return yield* new Simulation(options, writer, whyInterrupt).run();
   } finally {

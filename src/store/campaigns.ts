@@ -3,6 +3,7 @@ import { type Dirent, existsSync, mkdirSync, readdirSync, readFileSync, rmdirSyn
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { badInput, type CampaignRecord, type CampaignSummary, errorCode, messageOf, type RunSummary } from '../core/index.ts';
 import { parseCampaign } from '../formats/index.ts';
+import { noteInput } from '../outputs/index.ts';
 import { createAtomically, orUnwritable, parseRunName, writeAtomically } from './files.ts';
 
 /**
@@ -146,11 +147,12 @@ export function readCampaigns(root: string): StoredCampaign[] {
 
 /** Removes all campaigns but the newest `keep`, and folders that become empty. The others may name runs that no longer exist. */
 export function cleanCampaigns(root: string, keep: number): void {
-  // The names begin with the time. A page belongs to a campaign file, or to a campaign that wrote only a page.
+  // The names of ours begin with the time. A page belongs to a campaign file, or to a campaign that wrote only a page.
   const pages = filesIn(root, pageEnding);
   const ofFailures = filesIn(root, failuresEnding).map((file) => file.slice(0, -failuresEnding.length) + pageEnding);
   const files = [...new Set([...filesIn(root).map(campaignPageOf), ...pages, ...ofFailures])];
-  const byTime = files.sort((a, b) => (basename(a) < basename(b) ? 1 : -1));
+  const ours = files.filter((file) => parseCampaignStartMs(basename(file)) !== undefined);
+  const byTime = ours.sort((a, b) => (basename(a) < basename(b) ? 1 : -1));
   for (const file of byTime.slice(keep)) {
     rmSync(file, { force: true });
     rmSync(file.slice(0, -pageEnding.length) + ending, { force: true });
@@ -198,6 +200,7 @@ function readCampaign(file: string, root: string): StoredCampaign {
 }
 
 function readRecord(file: string): CampaignRecord {
+  noteInput(file);
   let value: unknown;
   try {
     value = JSON.parse(readFileSync(file, 'utf8'));

@@ -19,7 +19,16 @@ import {
   type TraceEvent,
   worldNamed,
 } from '../core/index.ts';
-import { describeThisProcess, latestLink, orUnwritable, runFiles, runName, writeAll, writeAtomically } from './files.ts';
+import {
+  describeThisProcess,
+  latestLink,
+  orUnwritable,
+  requireFreeForLatest,
+  runFiles,
+  runName,
+  writeAll,
+  writeAtomically,
+} from './files.ts';
 import { GatheredFile } from './gathered-file.ts';
 import { removeRuns } from './list-runs.ts';
 import { ObservationFile } from './observation-file.ts';
@@ -119,6 +128,7 @@ function write(dir: string, name: string, content: unknown): void {
 export function pointLatest(root: string, dir: string): string | undefined {
   const temporary = join(root, `.${latestLink}-${randomBytes(6).toString('hex')}`);
   try {
+    requireFreeForLatest(join(root, latestLink));
     symlinkSync(relative(root, dir), temporary);
     renameSync(temporary, join(root, latestLink));
     return undefined;

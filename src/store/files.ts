@@ -1,6 +1,18 @@
 import { randomUUID } from 'node:crypto';
-import { closeSync, existsSync, fsyncSync, linkSync, openSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  linkSync,
+  lstatSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  writeSync,
+} from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { errorCode, FaultlineError, isJsonObject, messageOf, orUndefined } from '../core/index.ts';
 
 /** The names in a run directory. */
@@ -24,6 +36,17 @@ export const runFiles = {
 
 /** The link in the results folder that points at the newest run. */
 export const latestLink = 'latest';
+
+/** Whether this is a link to a folder whose name begins with a time, as that of a run does, here and in a store of Jepsen. */
+export function isLinkToRun(path: string): boolean {
+  return /^\d{8}T\d{6}/.test(basename(orUndefined(() => readlinkSync(path)) ?? ''));
+}
+
+/** Throws if a file of the user has the name of the link. */
+export function requireFreeForLatest(link: string): void {
+  if (lstatSync(link, { throwIfNoEntry: false }) !== undefined && !isLinkToRun(link))
+    throw new Error('expected a link to a run or nothing, got something else. It is unchanged; move it away to get the link');
+}
 
 /** Writes the whole text: a single `writeSync` may write less, on a disk that fills up. */
 export function writeAll(fd: number, text: string | Uint8Array): void {

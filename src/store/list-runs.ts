@@ -1,8 +1,8 @@
-import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, statSync, unlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, statSync, unlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { badInput, defined, FaultlineError, messageOf, type Outcome, orUndefined } from '../core/index.ts';
 import { outcomeOfVerdict } from '../formats/index.ts';
-import { isRunning, latestLink, parseRunName, runFiles } from './files.ts';
+import { isLinkToRun, isRunning, latestLink, parseRunName, runFiles } from './files.ts';
 
 /** A folder `<plan>/<time>-<seed>` of a results folder. It is a run if it has a `plan.json`. */
 export interface RunFolder {
@@ -168,6 +168,5 @@ function remove(dir: string): void {
 }
 
 function dropDanglingLatest(link: string): void {
-  const isLink = lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true;
-  if (isLink && !existsSync(link)) unlinkSync(link);
+  if (isLinkToRun(link) && !existsSync(link)) unlinkSync(link);
 }

@@ -17,6 +17,7 @@ import {
   TraceLines,
 } from '../core/index.ts';
 import { parseVerdict } from '../formats/index.ts';
+import { noteInput } from '../outputs/index.ts';
 import { runFiles } from './files.ts';
 
 /** Validates the text of a `plan.json`; `file` is for error messages. */
@@ -71,6 +72,7 @@ export interface RunReader {
 export function openRun(dir: string, parsePlan: PlanParser): RunReader {
   const folder = resolve(dir);
   const planFile = join(folder, runFiles.plan);
+  for (const file of recordedFiles(folder)) noteInput(file);
   const plan = parsePlan(readPlanText(folder, planFile), planFile);
   const warnings: string[] = [];
   return {
@@ -91,6 +93,14 @@ export function openRun(dir: string, parsePlan: PlanParser): RunReader {
     notes: () => readObjects(join(folder, runFiles.notes)),
     events: () => readEvents(join(folder, runFiles.events)),
   };
+}
+
+/** What a reader may read, and no command can make again. */
+function recordedFiles(folder: string): string[] {
+  const names = Object.values(runFiles).filter((name) => name !== runFiles.report);
+  const traces = listFilesWithEnding(join(folder, runFiles.trace), '.jsonl');
+  const logs = listFilesWithEnding(join(folder, runFiles.logs), '.log');
+  return [...names.map((name) => join(folder, name)), ...[...traces, ...logs].map(({ path }) => path)];
 }
 
 function readPlanText(folder: string, planFile: string): string {

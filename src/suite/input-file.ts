@@ -1,6 +1,7 @@
 /** Reads the files that users edit (suites, plans, baselines), within bounds that keep a refusal quick. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { decodeText } from 'porcupine-wasm/internal/text';
+import { noteInput } from '../outputs/index.ts';
 import type { Path, Problem } from './problems.ts';
 
 const MIB = 1024 * 1024;
@@ -29,6 +30,7 @@ function readText(file: string, maxMiB: number, options: { readonly fatal: boole
 
 /** The size is counted while reading, because a pipe has none. */
 function readBytes(file: string, maxMiB: number): Buffer {
+  noteInput(file);
   const chunks: Buffer[] = [];
   const buffer = Buffer.allocUnsafe(MIB);
   const descriptor = openSync(file, 'r');

@@ -10,7 +10,7 @@
  * other programs used beyond their use during the baseline: half as much again beside one busy core of two.
  */
 
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import {
   type BaselineFigures,
   type BaselineLimit,
@@ -29,6 +29,7 @@ import {
   type WorldName,
 } from '../../core/index.ts';
 import { type BaselineEntries, baselineFormat, describeNewerFormat, parseBaseline } from '../../formats/index.ts';
+import { type FileKind, requireReplaceable } from '../../outputs/index.ts';
 import { plural } from '../../report/index.ts';
 import { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from '../../run/index.ts';
 import { readInputFile } from '../../suite/index.ts';
@@ -123,16 +124,21 @@ export function readBaseline(file: string, measureAnew: string): BaselineEntries
   return parseBaseline(parse(file, measureAnew), file, measureAnew);
 }
 
-/** Throws if the file is a baseline of a newer format, whose entries would be lost if it were replaced. */
-export function requireReplaceable(file: string): void {
-  // A missing or damaged file has no entries to lose.
-  const stored = orUndefined(() => parse(file, ''));
+/** These marks also find a baseline that is damaged, as by a conflict of a merge. */
+const baselineKind: FileKind = { noun: 'a baseline', marks: [/"format":\s*\d/, /"build":\s*"/, /"entries":\s*\{/] };
+
+/** Throws if the file is no baseline, or one of a newer format, whose entries would be lost if it were replaced. */
+export function requireReplaceableBaseline(file: string): void {
+  // Reading a pipe or a terminal would wait for input.
+  const stored = orUndefined(() => (statSync(file).isFile() ? parse(file, '') : undefined));
   const newer = describeNewerFormat('a baseline', stored, baselineFormat);
   if (newer !== undefined) throw badInput('bad-baseline', newer, { file });
+  const isValid = orUndefined(() => parseBaseline(stored, file, '')) !== undefined;
+  if (!isValid) requireReplaceable(file, baselineKind, 'name another file for the baseline');
 }
 
 export function writeBaseline(file: string, entries: BaselineEntries, build: string): void {
-  requireReplaceable(file);
+  requireReplaceableBaseline(file);
   // Each list of figures is on one line, so that the diff of a changed baseline is readable.
   const text = JSON.stringify({ format: baselineFormat, build, entries }, null, 2).replace(/\[[^[\]{}]*\]/g, (list) =>
     list.replace(/\s+/g, ' ').replace('[ ', '[').replace(' ]', ']'),

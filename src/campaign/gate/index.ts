@@ -2,7 +2,7 @@
  * The gate of a suite: the limits of each entry, expected violations, and the comparison with a stored baseline.
  * The gate evaluates measurements; only checkers decide what a violation is.
  */
-export { baselineOf, median, requireReplaceable, writeBaseline } from './baseline.ts';
+export { baselineOf, median, requireReplaceableBaseline, writeBaseline } from './baseline.ts';
 export {
   baselineFileOf,
   type CheckedRun,

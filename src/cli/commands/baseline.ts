@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { baselineOf, chooseCampaigns, findCampaigns, writeBaseline } from '../../campaign/index.ts';
+import { baselineOf, chooseCampaigns, findCampaigns, requireReplaceableBaseline, writeBaseline } from '../../campaign/index.ts';
 import { type BaselineFigures, badInput, type RunSummary, type WorldName } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
 import { buildId } from '../../run/index.ts';
@@ -10,7 +10,7 @@ import { resultsOption } from '../options/options.ts';
 /** `faultline baseline`: stores the measurements of the last campaign, for `gate.baseline` to compare with. */
 export function baselineCommand(): Command {
   return new Command('baseline')
-    .argument('<file>', 'file to write')
+    .argument('<file>', 'the baseline to write or replace')
     .argument('[folder...]', 'results folders of `faultline run`; default: --results')
     .option('--suite <name>', 'use only the campaign of this suite')
     .addOption(resultsOption())
@@ -26,6 +26,7 @@ availability during faults. Measure several runs: faultline run nightly.yaml --r
 }
 
 function store(file: string, folders: readonly string[], suite: string | undefined): number {
+  requireReplaceableBaseline(file);
   const found = findCampaigns(folders).filter(({ record }) => suite === undefined || record.suite === suite);
   const { lineages } = chooseCampaigns(asLastRun(found));
   const runs = lineages.flat().flatMap((campaign) => campaign.readRuns());

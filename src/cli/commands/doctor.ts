@@ -16,6 +16,7 @@ import {
   type WorldName,
   worldNamed,
 } from '../../core/index.ts';
+import { requireReplaceableFolder } from '../../outputs/index.ts';
 import type { TriedStep } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { standardOutput } from '../ending.ts';
@@ -99,6 +100,7 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   const world = chooseCampaignWorld({ entries: [entry], systems }, chosen);
   await enterWorld(world);
   const logFolder = join(flags.results, 'doctor', 'logs');
+  requireReplaceableFolder(logFolder, '.log', 'name another folder with --results');
   let hasFinding = false;
   const tried = (step: TriedStep): void => {
     hasFinding ||= step.isFinding === true;

@@ -2,7 +2,8 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { chooseCampaigns, findCampaigns, keepCampaignPage, mergeCampaigns, toldCampaign } from '../../campaign/index.ts';
 import { badInput } from '../../core/index.ts';
-import type { CampaignDocument } from '../../report/index.ts';
+import { requireReplaceable } from '../../outputs/index.ts';
+import { type CampaignDocument, campaignPageKind } from '../../report/index.ts';
 import {
   campaignReporters,
   emitCampaign,
@@ -50,6 +51,7 @@ async function merge(folders: readonly string[], { reporter, output, open, verbo
   const page = output === undefined ? reporters.find(({ name }) => name === 'html')?.file : join(output, 'index.html');
   if (open === true && page === undefined)
     throw badInput('nothing-to-open', 'merge: --open opens the page that --output writes; add --output');
+  if (output !== undefined && page !== undefined) requireReplaceable(page, campaignPageKind, 'name another folder with --output');
   const chosen = chooseCampaigns(findCampaigns(folders));
   for (const { file, record } of chosen.older.slice(0, OLDER_SHOWN_MAX))
     process.stderr.write(`faultline: ${file} (${record.summary.outcome}) is older, and is ignored\n`);

@@ -3,6 +3,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { rebuildCampaignPage } from '../../campaign/index.ts';
 import { badInput, defined } from '../../core/index.ts';
+import { requireInputsKept, requireReplaceable } from '../../outputs/index.ts';
 import { type ExportFormat, type ExportWindow, exportFormats } from '../../report/index.ts';
 import { exportRun, rebuildReport, withTemporary } from '../../run/index.ts';
 import { findCampaign, temporaryBeside, writeAll } from '../../store/index.ts';
@@ -103,8 +104,12 @@ function windowOf(name: string, { takesWindow }: ExportFormat, { from, to }: Exp
   return { fromMs, toMs };
 }
 
-/** The path of each run's file. Before anything is written, this checks that no two paths are equal. */
-function outputFilesOf(folders: readonly string[], { fileName }: ExportFormat, output: string | undefined): [dir: string, file: string][] {
+/** The path of each run's file. Before anything is written, this checks that no two paths are equal, and that no other file is lost. */
+function outputFilesOf(
+  folders: readonly string[],
+  { fileName, mark }: ExportFormat,
+  output: string | undefined,
+): [dir: string, file: string][] {
   if (output === undefined) return folders.map((dir) => [dir, join(dir, fileName)]);
   const isFolder = output.endsWith('/') || statSync(output, { throwIfNoEntry: false })?.isDirectory() === true;
   const [only, another] = folders;
@@ -117,6 +122,8 @@ function outputFilesOf(folders: readonly string[], { fileName }: ExportFormat, o
   ]);
   if (new Set(files.map(([, file]) => file)).size < files.length)
     throw badInput('same-output', 'report: expected runs of different names, got the same one twice');
+  const kind = { noun: 'an export of this format', marks: [mark] };
+  for (const [, file] of files) requireReplaceable(file, kind, 'name another folder with --output');
   orUnwritable('export-unwritable', output, () => mkdirSync(output, { recursive: true }));
   return files;
 }
@@ -131,6 +138,7 @@ function writeAtomically(file: string, pieces: Iterable<string>): Promise<void> 
     } finally {
       closeSync(fd);
     }
+    requireInputsKept();
     orUnwritable('export-unwritable', file, () => renameSync(unfinished, file));
   });
 }

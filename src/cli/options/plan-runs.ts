@@ -16,7 +16,7 @@ import {
   outstandingRuns,
   type PlannedRun,
   planHashOf,
-  requireReplaceable,
+  requireReplaceableBaseline,
   type SeedShares,
   seedSharesOf,
   selectionOf,
@@ -158,7 +158,7 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
     const file = baselineFileOf(entry);
     return file !== undefined && measures(file) ? [{ entry: entry.name, file, world: entry.world ?? world, planHash: hashOf(entry) }] : [];
   });
-  for (const file of new Set(newBaselines.map((each) => each.file))) requireReplaceable(file);
+  for (const file of new Set(newBaselines.map((each) => each.file))) requireReplaceableBaseline(file);
   if (flags.updateBaseline === true && newBaselines.length === 0)
     throw badInput(
       'no-baseline-named',

@@ -6,6 +6,7 @@ import { platform } from 'node:os';
 import { Option } from 'commander';
 import { renderCampaignPage } from '../../campaign/index.ts';
 import { badInput, type CampaignSummary, FaultlineError, messageOf } from '../../core/index.ts';
+import { requireInputsKept } from '../../outputs/index.ts';
 import {
   type CampaignDocument,
   countRuns,
@@ -223,6 +224,7 @@ export function emitShown(reporters: readonly Reporter[], render: PlainTexts): v
 
 /** Also creates the folder: CI jobs often keep their results in a separate one. */
 export function writeReport(file: string, text: string): void {
+  requireInputsKept();
   writeFile('reporter-unwritable', file, text);
 }
 

@@ -56,6 +56,8 @@ import { loadProgramSimulator } from './programs.ts';
 
 export { builtInSystems, defaultSystemName } from '../../registry/index.ts';
 
+import { noteInput } from '../../outputs/index.ts';
+
 const SYNTAX_CHECK_TIMEOUT_MS = 10_000;
 
 /**
@@ -164,6 +166,7 @@ const opened = new Map<string, ResolvedSystem>();
 /** The system that this module exports. Throws bad input that says what is wrong with it. */
 async function loadSystem(from: string): Promise<ResolvedSystem> {
   const file = resolve(from);
+  noteInput(file);
   const known = opened.get(file);
   if (known !== undefined) return known;
   if (!existsSync(file)) {

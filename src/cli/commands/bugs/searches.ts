@@ -26,7 +26,17 @@ import {
   worldNamed,
 } from '../../../core/index.ts';
 import { describeNewerFormat } from '../../../formats/index.ts';
-import { explainRun, firstLine, formatBugs, nameSearch, plural, renderBugs, renderBugsMarkdown } from '../../../report/index.ts';
+import { requireReplaceable } from '../../../outputs/index.ts';
+import {
+  bugTableKinds,
+  explainRun,
+  firstLine,
+  formatBugs,
+  nameSearch,
+  plural,
+  renderBugs,
+  renderBugsMarkdown,
+} from '../../../report/index.ts';
 import { buildId, builtInSystems, busyJobsOf, defaultSystemName, jobLimitOf, overrideEntry } from '../../../run/index.ts';
 import type { SuiteEntry } from '../../../suite/index.ts';
 import { readInputFile } from '../../../suite/index.ts';
@@ -45,6 +55,9 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
   const searches = await searchesOf(flags, bugs);
   await enterWorld(...searches.map(({ world }) => world));
   const baseline = flags.baseline === undefined ? undefined : readTable(flags.baseline);
+  const folder = join(flags.results, 'bugs');
+  for (const [name, kind] of Object.entries(bugTableKinds))
+    requireReplaceable(join(folder, name), kind, 'name another folder with --results');
   const startedAt = new Date().toISOString();
   const measured: MeasuredSearch[] = [];
   const isInterrupted = await withProgress(async (progress) => {
@@ -68,7 +81,6 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
       results: measured.flatMap(({ results }) => results[i] ?? []),
     })),
   };
-  const folder = join(flags.results, 'bugs');
   const json = `${JSON.stringify(table, null, 2)}\n`;
   writeReport(join(folder, 'bugs.json'), json);
   writeReport(join(folder, 'bugs.md'), renderBugsMarkdown(table));

@@ -19,6 +19,7 @@ import {
   type Verdict,
   worstOutcome,
 } from '../../../core/index.ts';
+import { noteInput } from '../../../outputs/index.ts';
 import {
   checkHistoryFile,
   type FieldMap,
@@ -73,7 +74,9 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
   const onRead: HistoryFileOptions['onRead'] = ({ events }) => {
     clientsOfFiles.push(new Set(events.map(({ process }) => process).filter((process) => typeof process === 'number')));
   };
-  for (const file of paths.map((path) => historyInStore(path) ?? path)) {
+  const files = paths.map((path) => historyInStore(path) ?? path);
+  for (const file of files) noteInput(file === '-' ? '/dev/stdin' : file);
+  for (const file of files) {
     try {
       const excerpts: HistoryExcerpt[] = [];
       const checked = checkHistoryFile(file, model, {

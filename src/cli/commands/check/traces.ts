@@ -14,6 +14,7 @@ import {
   type TraceFormat,
 } from '../../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../../findings/index.ts';
+import { noteInput } from '../../../outputs/index.ts';
 import { checkers } from '../../../registry/index.ts';
 import { describeRules, plural, readable } from '../../../report/index.ts';
 import { AssertionCheck, chooseCheckers, requireDeclarations, withRules } from '../../../run/index.ts';
@@ -105,8 +106,10 @@ function chooseTraceChecker({ checkers: given = '' }: TraceFlags): {
 }
 
 function filesIn(path: string): string[] {
+  noteInput(path === '-' ? '/dev/stdin' : path);
   if (path === '-' || !statSync(path).isDirectory()) return [path];
   const names = readdirSync(path).filter((name) => /\.jsonl(\.gz)?$/.test(name));
+  for (const name of names) noteInput(join(path, name));
   if (names.length > 0) return names.sort().map((name) => join(path, name));
   throw badInput('not-a-run', 'check: expected the folder of a run, or one with trace files (*.jsonl); got one with neither', {
     file: path,
