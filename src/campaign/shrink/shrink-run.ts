@@ -108,7 +108,9 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
   const expansion = resolvePlan(options.plan, systems);
   const { system } = expansion;
-  const original = await repeatRun(expansion, recorded?.loadEnd, systems, interrupted);
+  // An interrupted run has failed before its interruption, so the load need not last longer.
+  const recordedEnd = recorded?.loadEnd ?? recorded?.interruption;
+  const original = await repeatRun(expansion, recordedEnd, systems, interrupted);
   if (original.verdict.interruption !== undefined) return { notReproduced: 'the search was interrupted before the failure was reproduced' };
   const failure = classOfRun(recorded ?? original.verdict);
   if (failure === undefined) throw noViolation(original.plan, original.verdict);
@@ -148,7 +150,7 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   const limit = limitOf(before, options.plan, first.history);
   const keepIfSmaller = async (plan: Plan, ofSearch: Pick<ShrunkRun, 'end' | 'trials'>): Promise<ShrinkResult> => {
     // Scenarios repeat their run only with the end of its load.
-    const loadEnd = first.plan.aims === undefined ? undefined : recorded?.loadEnd;
+    const loadEnd = first.plan.aims === undefined ? undefined : recordedEnd;
     // With the same counts, fixed steps may have fewer clients or keys, and scenarios fewer places or a shorter time limit.
     const isEdited = plan.aims === undefined || start.source.plan !== original.plan || loadEnd !== undefined;
     if (isEdited && (await failsWithin(limit, plan, kept))) return { shrunk: { before, ...ofSearch, ...(await keep(plan, kept)) } };

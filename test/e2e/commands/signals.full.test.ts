@@ -74,7 +74,7 @@ describe('a simulated run', () => {
     expect(listRunFolders(at('jobs')).filter(({ dir }) => !existsSync(join(dir, 'verdict.json')))).toEqual([]);
   });
 
-  it('keeps a violation that it has found, and a signal ends the first run of its shrink', async () => {
+  it('keeps a violation that it has found, which can be shrunk, and a signal ends the first run of a shrink', async () => {
     const { child, ended } = startCli(folder.path, [...run, '--bug', 'stale-read', '--seed', '1', '--results', 'found']);
     let stderr = '';
     child.stderr?.on('data', (bytes) => {
@@ -83,8 +83,11 @@ describe('a simulated run', () => {
     await until('a finding', () => stderr.includes('found by'));
     child.kill('SIGINT');
     expect(await ended).toMatchObject({ code: 1 });
-    const shrunk = await signalled('SIGTERM', ['shrink', 'latest', '--results', 'found'], handlesSignals);
-    expect(shrunk).toMatchObject({ code: 2, stderr: expect.stringContaining('the search was interrupted') });
+    const shrunk = await runBuilt(folder.path, 'shrink', 'found/latest', '--budget', '2s', '--results', 'shrunk');
+    expect(shrunk.code, shrunk.stderr).toBe(0);
+    // The plan alone does not say where the run has ended.
+    const stopped = await signalled('SIGTERM', ['shrink', 'found/latest/plan.json', '--results', 'found'], handlesSignals);
+    expect(stopped).toMatchObject({ code: 2, stderr: expect.stringContaining('the search was interrupted') });
     expect(listRunFolders(at('found'))).toHaveLength(1);
   });
 });
