@@ -1,10 +1,11 @@
-import { closeSync, fstatSync, mkdirSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
+import { closeSync, fstatSync, mkdirSync, openSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { rebuildCampaignPage } from '../../campaign/index.ts';
 import { badInput, defined } from '../../core/index.ts';
+import { requireInputsKept, requireReplaceable } from '../../outputs/index.ts';
 import { type ExportFormat, type ExportWindow, exportFormats } from '../../report/index.ts';
-import { exportRun, rebuildReport } from '../../run/index.ts';
+import { exportRun, rebuildReport, withTemporary } from '../../run/index.ts';
 import { findCampaign, temporaryBeside, writeAll } from '../../store/index.ts';
 import { parseDuration } from '../../suite/index.ts';
 import { standardOutput } from '../ending.ts';
@@ -88,7 +89,7 @@ async function exportRuns(folders: readonly string[], name: string, flags: Expor
     return toStandardOutput(pieces(only), format.fileName.endsWith('.csv'));
   }
   for (const [dir, file] of outputFilesOf(folders, format, flags.output)) {
-    writeAtomically(file, pieces(dir));
+    await writeAtomically(file, pieces(dir));
     standardOutput.write(`${file}\n`);
   }
 }
@@ -103,8 +104,12 @@ function windowOf(name: string, { takesWindow }: ExportFormat, { from, to }: Exp
   return { fromMs, toMs };
 }
 
-/** The path of each run's file. Before anything is written, this checks that no two paths are equal. */
-function outputFilesOf(folders: readonly string[], { fileName }: ExportFormat, output: string | undefined): [dir: string, file: string][] {
+/** The path of each run's file. Before anything is written, this checks that no two paths are equal, and that no other file is lost. */
+function outputFilesOf(
+  folders: readonly string[],
+  { fileName, mark }: ExportFormat,
+  output: string | undefined,
+): [dir: string, file: string][] {
   if (output === undefined) return folders.map((dir) => [dir, join(dir, fileName)]);
   const isFolder = output.endsWith('/') || statSync(output, { throwIfNoEntry: false })?.isDirectory() === true;
   const [only, another] = folders;
@@ -117,23 +122,25 @@ function outputFilesOf(folders: readonly string[], { fileName }: ExportFormat, o
   ]);
   if (new Set(files.map(([, file]) => file)).size < files.length)
     throw badInput('same-output', 'report: expected runs of different names, got the same one twice');
+  const kind = { noun: 'an export of this format', marks: [mark] };
+  for (const [, file] of files) requireReplaceable(file, kind, 'name another folder with --output');
   orUnwritable('export-unwritable', output, () => mkdirSync(output, { recursive: true }));
   return files;
 }
 
 /** The file appears only when it is complete. */
-function writeAtomically(file: string, pieces: Iterable<string>): void {
+function writeAtomically(file: string, pieces: Iterable<string>): Promise<void> {
   const unfinished = temporaryBeside(file);
-  const fd = orUnwritable('export-unwritable', file, () => openSync(unfinished, 'w'));
-  let isComplete = false;
-  try {
-    for (const text of inLargeChunks(pieces)) orUnwritable('export-unwritable', file, () => writeAll(fd, text));
-    isComplete = true;
-  } finally {
-    closeSync(fd);
-    if (!isComplete) rmSync(unfinished, { force: true });
-  }
-  orUnwritable('export-unwritable', file, () => renameSync(unfinished, file));
+  return withTemporary(unfinished, () => {
+    const fd = orUnwritable('export-unwritable', file, () => openSync(unfinished, 'w'));
+    try {
+      for (const text of inLargeChunks(pieces)) orUnwritable('export-unwritable', file, () => writeAll(fd, text));
+    } finally {
+      closeSync(fd);
+    }
+    requireInputsKept();
+    orUnwritable('export-unwritable', file, () => renameSync(unfinished, file));
+  });
 }
 
 /** Waits for a slow reader, and stops if the reader goes away. Unless the output is a file, it may be the log of a CI job. */
