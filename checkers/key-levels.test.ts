@@ -60,11 +60,21 @@ describe.each(['sequential', 'causal'])('%s', (level) => {
 
   it.each([
     ['final-reads-differ', '0 write x 1 info', false],
-    ['valid', '0 write x 1 info', undefined],
+    ['final-reads-differ', '0 write x 1', false],
+    ['unknown', '0 write x 1 info', undefined],
+    ['unknown', '0 write x 1', undefined],
     ['valid', '0 write x 1', true],
   ])('is %s if final reads differ about %s, and the run ends with mayLag: %s', (expected, write, mayLag) => {
     const finalReads = history('1 read x -', '2 read x 1');
     expect(judge([...history(write), phase('final-reads'), ...finalReads, phase('stop', { mayLag })], level)).toBe(expected);
+  });
+
+  it.each([
+    ['acknowledged-write-lost', ['1 read x -', '2 read x -']],
+    ['read-your-writes', ['0 read x -', '2 read x 1']],
+    ['unknown', ['1 read x -', '2 read x 1', '2 write x 2', '1 read x 2', '2 read x 2']],
+  ])('is %s after the final reads %j of a run that has not waited', (expected, reads) => {
+    expect(judge([...history('0 write x 1'), phase('final-reads'), ...history(...reads), phase('stop')], level)).toBe(expected);
   });
 
   it('keeps a final read that a later write has made good', () => {
@@ -77,7 +87,8 @@ describe.each(['sequential', 'causal'])('%s', (level) => {
     ['final-reads-differ', '1 read x -'],
   ])('is %s if a run repeats a stale final read as %s', (expected, repeat) => {
     const finalReads = history('0 read x 1', '1 read y -', '1 read x -', '0 read x 1', repeat);
-    expect(judge([...history('0 write x 1'), phase('final-reads'), ...finalReads], level)).toBe(expected);
+    const stop = phase('stop', { mayLag: false });
+    expect(judge([...history('0 write x 1'), phase('final-reads'), ...finalReads, stop], level)).toBe(expected);
   });
 
   it('tries each source of a repeated value', () => {

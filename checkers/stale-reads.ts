@@ -1,6 +1,6 @@
 /** Many stores allow stale reads on purpose. So the finding of one also says whether the history is still sequential. */
 import { type Checker, type CheckerResult, type Finding, isJsonObject } from '../src/core/index.ts';
-import { checkRunOfKeys } from './transactions/index.ts';
+import { checkRunOfKeys, unsettledReason } from './transactions/index.ts';
 
 /** The answer is only a note, so it must come quickly. */
 const BUDGET_MS = 500;
@@ -33,9 +33,11 @@ function isStaleRead({ evidence }: Finding): boolean {
   return isJsonObject(anomaly) && (anomaly['kind'] === 'stale-read' || anomaly['kind'] === 'missed-write');
 }
 
-function describe({ verdict, findings }: CheckerResult): string | undefined {
+function describe({ verdict, reason = '', findings }: CheckerResult): string | undefined {
   if (verdict === 'valid')
     return 'The history is still sequentially consistent. If the system promises only that, use --consistency sequential.';
+  if (reason.startsWith(unsettledReason))
+    return 'The history is still sequentially consistent, if the nodes that lag at its end catch up. A run with --consistency sequential waits for them.';
   const [worst] = findings;
   return worst === undefined ? undefined : `The history is not sequentially consistent either: ${worst.title}.`;
 }

@@ -7,7 +7,7 @@ export { isListOfBalances } from './balances.ts';
 export { noReadAfterTransfer, noTransferSucceeded } from './bank.ts';
 export type { Isolation } from './check.ts';
 export { bank, closedPredicate, listAppend, rwRegister } from './checkers.ts';
-export { keyModels } from './keys/check.ts';
+export { keyModels, unsettledReason } from './keys/check.ts';
 export { causalConsistency, checkRunOfKeys, sequentialConsistency } from './keys/checkers.ts';
 export { type CheckedKeys, keyChecker } from './keys/recorded.ts';
 export { strongest as strongestLevels } from './levels.ts';

@@ -12,6 +12,8 @@ import { KeyHistory } from './history.ts';
 /** The models whose keys hold one value that is read and written. */
 export const keyModels: readonly string[] = ['register', 'cas-register', 'kv'];
 
+export const unsettledReason = 'no violation was found, but the final reads differ, and the run has not waited for nodes that lag';
+
 export interface KeyCheck {
   readonly verdict: Verdict;
   /** Only for `unknown`. */
@@ -32,7 +34,8 @@ export function checkKeys(model: Model, events: readonly ParsedEvent[], level: W
   const decision = decide(history, level, limits);
   if (decision.verdict === 'invalid' || findingOfLastingDifference(history, level) !== undefined)
     return { history, decision, verdict: 'invalid', explain: (lines) => explain(history, decision, level, lines) };
-  const reason = decision.verdict === 'unknown' ? describeLimit(decision, level) : whyNoWriteTested(history);
+  const reason =
+    decision.verdict === 'unknown' ? describeLimit(decision, level) : (whyNoWriteTested(history) ?? whyUnsettled(history, level));
   const verdict = reason === undefined ? 'valid' : 'unknown';
   return { history, decision, verdict, ...defined({ reason }), explain: () => ({ reason, findings: [] }) };
 }
@@ -49,6 +52,12 @@ function describeLimit({ limit, hasOpenReads }: Extract<Decision, { verdict: 'un
   const found = `no violation was found, but the search for an order that is ${level} ended at its ${end}`;
   const remedy = `raise ${flag} (in a suite, limits.${key})`;
   return hasOpenReads ? `${found}, because some answers fit several writes; write each value once, or ${remedy}` : `${found}; ${remedy}`;
+}
+
+/** The history breaks no rule then, but nothing shows whether a node only lags, or has lost a write. */
+function whyUnsettled({ isUnsettled }: KeyHistory, level: WeakLevel): string | undefined {
+  if (!isUnsettled) return undefined;
+  return `${unsettledReason}; run it with --consistency ${level}`;
 }
 
 /** These levels allow any delay, so a store that drops every write breaks no rule unless a writer reads. */

@@ -60,6 +60,8 @@ export class KeyHistory {
   readonly finalFrom: number;
   /** The final reads that a run has repeated until they agreed, or until its deadline. */
   readonly awaitedReads: readonly KeyOperation[];
+  /** Whether the final reads differ, although no run has waited for lagging nodes. They then count as ordinary reads. */
+  readonly isUnsettled: boolean;
   readonly keys: Map<string, Key> = new Map();
   readonly #values = new Numbering();
 
@@ -68,7 +70,8 @@ export class KeyHistory {
     this.model = model;
     this.events = events;
     const calls = pair(events);
-    const { start, outdated, awaited } = finalPhaseOf(model, events, calls);
+    const { start, isUnsettled, outdated, awaited } = finalPhaseOf(model, events, calls);
+    this.isUnsettled = isUnsettled;
     for (const call of calls) if (!outdated.has(call)) this.#add(call);
     for (const key of this.keys.values()) this.#demandTexts(key);
     this.finalFrom = this.#findFinalReads(start);

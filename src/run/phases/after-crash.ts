@@ -113,6 +113,7 @@ class Recovery {
   readonly #limitMs: Ms;
   /** The isolated nodes that have failed to serve. Nothing more is asked of them. */
   readonly #leftOut = new Set<NodeId>();
+  #mayLag: false | undefined;
   readonly #rules: LoadRules;
   readonly #scope = new TaskScope();
   #crash: FaultReport;
@@ -185,12 +186,13 @@ class Recovery {
     yield* this.#sleep(plan.phases.settleMs ?? 0);
     recorder.nemesis('phase', { name: 'final-reads' });
     yield* this.#orWithoutIsolated(() => this.#read());
+    if (allowsStaleReads(plan.checkers)) this.#mayLag = false;
   }
 
   end(error?: unknown): void {
     if (this.#scope.isCancelled) return;
     this.#scope.cancel();
-    this.#options.recorder.nemesis('phase', { name: 'stop' });
+    this.#options.recorder.nemesis('phase', { name: 'stop', ...defined({ mayLag: this.#mayLag }) });
     for (const thread of this.#threads) thread.close();
     if (error !== undefined && !(error instanceof Failure))
       return this.#done({ ...brokenResult(error, 'the trial failed'), deaths: this.#deaths });

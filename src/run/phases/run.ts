@@ -14,7 +14,7 @@ export class Run extends RunParts {
   isProbing = false;
   /** When the load was stopped for a check that the system then failed. */
   failedCheckAtMs: Ms | undefined;
-  /** Only where reads may be stale: true during the final reads, and false once the nodes have had their time to agree. */
+  /** True during the final reads. Then false if the nodes have had their time to agree, which they get only where reads may be stale. */
   mayLag: boolean | undefined;
   /** Set once the checks are done. A user who holds the cluster may then end its nodes. */
   isHeld = false;

@@ -35,6 +35,21 @@ it('waits for replicas whose statuses do not show their lag', async () => {
   expect(code, stdout).toBe(0);
 });
 
+it('proves no divergence from a linearizable run, which has not waited', async () => {
+  const { code, stdout } = await systems.run('--system', systems.lagging(), '--consistency', 'linearizable', ...calm);
+  expect([code, stdout]).toEqual([1, expect.not.stringContaining('not sequentially')]);
+  for (const level of ['sequential', 'causal']) {
+    const checked = await runCli(systems.folder, 'check', 'results/latest', '--consistency', level);
+    expect(checked).toMatchObject({ code: 2, stdout: expect.stringContaining(`run it with --consistency ${level}`) });
+  }
+});
+
+it('convicts a store that is not sequential from its linearizable run', async () => {
+  const { stdout } = await systems.run('--plan', 'follower-reads-without-index', '--checkers', 'linearizability', ...simulated);
+  expect(stdout).toContain('not sequentially consistent either');
+  expect((await runCli(systems.folder, 'check', 'results/latest', '--consistency', 'sequential')).code).toBe(1);
+});
+
 it('fails a replica that never gets the writes of a key', async () => {
   const { verdict } = await systems.run('--system', systems.lagging('drops'), ...calm);
   expect(verdict.results['sequential-consistency']?.findings.map(({ rule }) => rule)).toContain('final-reads-differ');

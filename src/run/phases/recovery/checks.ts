@@ -71,10 +71,11 @@ function* readRound(run: Run, round: Pick<FinalReads, 'operations' | 'again' | '
     mayRecover: (node) => isOpen() && cluster.state(node) !== 'down',
     mustServe: (node, read, answerers) => areRolesKnown && activity.readRouting.mustServe(node, read, answerers, servers.length),
   };
-  if (!allowsStaleReads(plan.checkers)) return yield* readEverywhere(reads);
+  const waits = allowsStaleReads(plan.checkers);
+  const bound = convergenceBound(plan, run.timeoutFactor());
   run.mayLag = true;
-  const result = yield* readUntilEqual(reads, { bound: convergenceBound(plan, run.timeoutFactor()), mayAgree: isOpen });
-  run.mayLag = false;
+  const result = yield* waits ? readUntilEqual(reads, { bound, mayAgree: isOpen }) : readEverywhere(reads);
+  run.mayLag = waits ? false : undefined;
   return result;
 }
 
