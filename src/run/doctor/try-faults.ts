@@ -192,10 +192,18 @@ class FaultTrial {
     };
   }
 
-  /** The same command has brought the node back after a kill, so the module is not the reason. */
+  /**
+   * If Faultline starts the nodes, the same command has brought one back after a kill, so the module is not the reason. Nothing shows that of
+   * an attach file.
+   */
   #notBack(kind: string): TriedStep | undefined {
     if (this.#failedStart === undefined) return undefined;
     this.isOver = true;
+    const { attachment } = this.#expansion.system;
+    if (attachment !== undefined) {
+      const advice = `${this.#failedStart}\nCheck that the node starts again, and then has the address that ${attachment.file} gives it.`;
+      return { what: `a node comes back after ${kind}`, works: false, advice };
+    }
     const cause = kind === 'power-cut' ? ' It may need a file, or a name in a folder, that it has not synced (fsync).' : '';
     const advice = `${this.#failedStart}\nThis is a finding about the program, and no mistake in its module.${cause}`;
     return { what: `a node does not come back after ${kind}`, works: true, isFinding: true, advice };

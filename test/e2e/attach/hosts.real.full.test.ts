@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { describeUntested } from '../../../src/core/index.ts';
 import { until } from '../support/cli.ts';
-import { etcdProgram, hasLab, type Lab, startLab } from '../support/lab.ts';
+import { etcdProgram, hasLab, type Lab, type LabProgram, startLab } from '../support/lab.ts';
 import { makeProject } from '../support/own-project.ts';
 import {
   addForeignState,
@@ -170,6 +170,18 @@ describe.skipIf(!hasLab('ssh'))('a Raft store over ssh', () => {
   }
 
   it('passes', async () => expect(await runOn(undefined)).toMatchObject({ code: 0 }));
+
+  it('is not blamed by doctor if a node comes back on another port', async () => {
+    const choosePort = `port=${CLIENT_PORT}; [ -d /run/raft ] && port=${CLIENT_PORT + 100}`;
+    const program: LabProgram = (...args) => `${choosePort}; ${raftProgram()(...args).replace(`port ${CLIENT_PORT}`, 'port $port')}`;
+    const lab = await startLab({ transport: 'ssh', program });
+    onTestFinished(() => lab.stop());
+    writeFileSync(join(cwd, 'store.mjs'), raftModule);
+    writeAttachFile(cwd, lab);
+    const { code, stdout } = await attachInLab(lab, cwd, 'doctor', '--system', './store.mjs', '--ready-timeout', '15s').ended;
+    expect([code, stdout]).toEqual([255, expect.stringMatching(/no +a node comes back after kill.*has the address that lab\.yaml gives/s)]);
+    expect(stdout).not.toContain('finding');
+  });
 
   it('is caught if its deposed leader answers reads', async () => {
     const { code, stdout } = await runOn('leader-read-unconfirmed');
