@@ -114,7 +114,7 @@ export function adviceForRefusal(refusal: string, kind: 'net' | 'mnt'): string {
   if (off.length > 0) return `Allow them: sudo sysctl ${off.map(([name, , allows]) => `${name}=${allows}`).join(' ')}`;
   return isRoot()
     ? 'Root needs the capabilities SYS_ADMIN and NET_ADMIN: start a container with --privileged'
-    : 'A container must allow user namespaces: for Docker, add --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined';
+    : 'A container must allow user namespaces: for Docker, add --device /dev/fuse --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined';
 }
 
 function pathOf(program: keyof typeof packageOf): string {
