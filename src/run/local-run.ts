@@ -59,7 +59,7 @@ import { discoveryGoals, processGoals, undeclaredPortGoal } from './goals/cluste
 import { describeUpgrades } from './goals/upgrades.ts';
 import type { PhaseProgress, RunPhases } from './phases/drive.ts';
 import { brokenResult, type RunPhasesResult } from './phases/phases-result.ts';
-import { printWarning } from './phases/print-warning.ts';
+import { printWarning, warningLine } from './phases/print-warning.ts';
 import type { RunPhasesOptions } from './phases/run-parts.ts';
 import { drivePhases } from './phases/run-phases.ts';
 import { RunSystem } from './phases/run-system.ts';
@@ -259,6 +259,9 @@ class LocalRun {
     const escapesFaults = this.#clientProgram.isUsed && this.#traffic().proxiesClients;
     const ofProcesses = [...this.#goalsOfWorld(), ...(escapesFaults ? discoveryGoals(this.#system.system) : [])];
     const closeError = cluster === undefined ? undefined : await closed(cluster);
+    const leftovers = this.#attached?.leftovers() ?? [];
+    // The notes of a verdict may be cut, and a campaign prints none, but these commands must reach the user whole.
+    for (const leftover of leftovers) process.stderr.write(warningLine(this.#secrets.mask(leftover)));
     // A host may have been lost for some time before that was noticed.
     const loss = this.#attached?.loss();
     if (loss !== undefined) result = { ...brokenResult(loss, 'a host was lost'), faults: result.faults };
@@ -275,7 +278,7 @@ class LocalRun {
       outcome: {
         ...outcome,
         remarks: [
-          this.#attached?.leftovers() ?? [],
+          leftovers,
           remark ?? [],
           upgrades,
           outcome.remarks,
