@@ -117,6 +117,8 @@ export interface ReplicaView {
   statusCountOf?(node: NodeId): number;
   /** True unless the node reports otherwise. */
   hasReplica(node: NodeId): boolean;
+  /** Whether the node was no voter before the first fault, and has not become one. */
+  isNonVoter?(node: NodeId): boolean;
   /** It grows when the node installs a snapshot that another one has sent, and with each line that matches `snapshotPattern`. */
   snapshotCountOf(node: NodeId): number;
   /** Whether any node has reported `installedSnapshots`. */

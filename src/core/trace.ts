@@ -43,6 +43,8 @@ export interface Observation {
   readonly voters?: readonly NodeId[];
   /** False if the node stores none of the tested data, so that scenarios aim at others. */
   readonly hasReplica?: boolean;
+  /** False if the node is set up never to lead, so that a majority of only such nodes need not serve. */
+  readonly canLead?: boolean;
   /**
    * How many snapshots it has installed that other nodes have sent. In a status: so far, or since its process has started. In a trace
    * event: with this event.

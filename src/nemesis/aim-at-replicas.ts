@@ -1,5 +1,5 @@
-/** A role like `follower` may mean a node that stores none of the tested data. A scenario would test nothing there. */
-import { drawOrder, type FaultSpec, minorityOf, type Target } from '../core/index.ts';
+/** A role like `follower` may mean a node that stores none of the tested data, or that has no vote. A scenario would test nothing there. */
+import { drawOrder, type FaultSpec, minorityOf, type NodeId, type Target } from '../core/index.ts';
 import { roleIn } from './allowed-faults.ts';
 import type { RunView } from './run-view.ts';
 import { targetOfPartition } from './targets.ts';
@@ -15,11 +15,15 @@ export function aimedAtReplicas(spec: FaultSpec, id: string, view: RunView): Fau
   return target === undefined ? spec : { ...spec, target };
 }
 
+export function votingReplicas(nodes: readonly NodeId[], { replicas }: RunView): NodeId[] {
+  return nodes.filter((node) => replicas.hasReplica(node) && replicas.isNonVoter?.(node) !== true);
+}
+
 /** Undefined if the target can stay as it is. */
 function replicasFor(target: Target, id: string, view: RunView): Target | undefined {
   for (const service of view.services()) {
     const role = drawnRoles.find((each) => roleIn(service, each) === target);
-    const replicas = service.nodes.filter((node) => view.replicas.hasReplica(node));
+    const replicas = votingReplicas(service.nodes, view);
     if (role === undefined || replicas.length === service.nodes.length) continue;
     const spared = role === 'follower' ? view.leaders() : [];
     const candidates = replicas.filter((node) => view.isUp(node) && !spared.includes(node));

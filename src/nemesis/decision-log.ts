@@ -52,7 +52,7 @@ export class DecisionLog {
   /** A plan that repeats the decisions so far. The run stores it as its plan.json. */
   toPlan(): Plan {
     const { aims } = this.#plan;
-    if (aims === undefined) return this.#plan;
+    if (aims === undefined) return this.#core === this.#plan.core ? this.#plan : { ...this.#plan, ...defined({ core: this.#core }) };
     this.#executed ??= {
       ...this.#plan,
       faults: [...this.scheduled, ...this.#injected.values()],

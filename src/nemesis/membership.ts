@@ -30,9 +30,10 @@ export class Membership {
     this.#options = options;
   }
 
-  /** As the leader sees it, or else all other nodes. Undefined if they report no voters. */
+  /** As the leader sees it, or else all other nodes. Undefined if they report no voters, or if the node is a member without a vote. */
   isVoter(node: NodeId): boolean | undefined {
     const { replicas, leaderOf } = this.#options;
+    if (replicas.isNonVoter?.(node) === true) return undefined;
     const leader = leaderOf(node);
     const witnesses = leader === undefined ? this.#peersOf(node) : [leader];
     const reports = witnesses.map((witness) => replicas.votersOf(witness)).filter((voters) => voters !== undefined);

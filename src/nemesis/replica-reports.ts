@@ -5,6 +5,7 @@ export class ReplicaReports implements ReplicaView {
   readonly #voters = new Map<NodeId, readonly NodeId[]>();
   readonly #progress = new Map<NodeId, NodeObservation['progress']>();
   readonly #withoutReplica = new Set<NodeId>();
+  readonly #nonVoters = new Set<NodeId>();
   readonly #snapshotCounts = new Map<NodeId, number>();
   /** `installedSnapshots` of the last status. */
   readonly #polledCounts = new Map<NodeId, number>();
@@ -15,6 +16,7 @@ export class ReplicaReports implements ReplicaView {
     if (polled !== undefined) this.#statusCounts.set(node, this.statusCountOf(node) + 1);
     if (progress !== undefined) this.#progress.set(node, { ...this.#progress.get(node), ...progress });
     if (voters !== undefined) this.#voters.set(node, [...voters]);
+    for (const voter of voters ?? []) this.#nonVoters.delete(voter);
     if (hasReplica === false) this.#withoutReplica.add(node);
     else if (hasReplica === true || polled !== undefined) this.#withoutReplica.delete(node);
     if (installedSnapshots === undefined) return;
@@ -25,6 +27,15 @@ export class ReplicaReports implements ReplicaView {
   /** A line has matched `snapshotPattern`. The sender may have logged it, so it counts for every node. */
   loggedSnapshot(): void {
     this.#loggedCount += 1;
+  }
+
+  /** These nodes have no vote before the first fault. */
+  noteNonVoters(nodes: readonly NodeId[]): void {
+    for (const node of nodes) this.#nonVoters.add(node);
+  }
+
+  isNonVoter(node: NodeId): boolean {
+    return this.#nonVoters.has(node);
   }
 
   votersOf(node: NodeId): readonly NodeId[] | undefined {

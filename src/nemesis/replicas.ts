@@ -21,6 +21,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { takeAway } from '../scenarios/index.ts';
+import { votingReplicas } from './aim-at-replicas.ts';
 import { allowedFaults, allowedNames, drawAt, roleIn } from './allowed-faults.ts';
 import { dials, type RunView } from './run-view.ts';
 
@@ -35,7 +36,7 @@ const STALL_SHARE = 0.4;
 
 export class Replicas {
   readonly view: RunView;
-  /** Those that held a replica at the last `findLeader`. */
+  /** The voters that held a replica at the last `findLeader`. */
   nodes: readonly NodeId[];
   /** The shortest and the longest failover: as declared, or else as first observed. */
   shortMs: Ms;
@@ -74,7 +75,7 @@ export class Replicas {
    * writes stall. Each is held for less than a failover, so that it keeps its role.
    */
   *findLeader(): Script {
-    const replicas = this.#service.nodes.filter((node) => this.view.replicas.hasReplica(node));
+    const replicas = votingReplicas(this.#service.nodes, this.view);
     // A node that has just started may not have found its replica yet.
     if (replicas.length >= FAILOVER_NODES_MIN) this.nodes = replicas;
     const writers = this.#writers();

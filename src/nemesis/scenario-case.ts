@@ -386,6 +386,10 @@ export class ScenarioCase {
     const { reportsLeaders, longMs } = result.replicas;
     if (!reportsLeaders) return ADVICE_WITHOUT_STATUS;
     if (result.lack === undefined) return 'Raise the time limit';
+    const { promisesService, spareNodes } = this.view;
+    const needed = promisesService ? result.replicas.nodes.filter((node) => !spareNodes.includes(node)) : [];
+    if (needed.length > 0)
+      return `The members need not serve without ${needed.join(' or ')}. Add members that vote, hold data and may lead`;
     return `Raise the time limit, or \`timing\` if a failover can stop writes for longer than ${formatDuration(longMs)}`;
   }
 }

@@ -12,7 +12,10 @@ import {
   type JsonObject,
   type LinkEnd,
   leadingService,
+  majorityOf,
+  minorityOf,
   type NodeId,
+  type ReplicaView,
   type ServicePlan,
   servicesOf,
   type Target,
@@ -26,6 +29,7 @@ export interface TargetContext {
   readonly threads: readonly ThreadId[];
   /** The node that started the step: the node of the trace event, or the sender of the message. */
   readonly setOffBy?: NodeId | undefined;
+  readonly replicas?: Pick<ReplicaView, 'isNonVoter'>;
   /** Whether the node runs: neither down nor paused. */
   up(node: NodeId): boolean;
   /** Without a service: that of `leadingService`. */
@@ -63,9 +67,9 @@ export function resolveTarget(target: Target, context: TargetContext, ...key: re
     case 'one':
       return { ends: order.slice(0, 1) };
     case 'minority':
-      return { ends: order.slice(0, Math.floor((order.length - 1) / 2)) };
+      return { ends: minorityIn(order, context) };
     case 'majority':
-      return { ends: order.slice(0, Math.floor(order.length / 2) + 1) };
+      return { ends: majorityIn(order, context) };
     case 'all':
       return { ends: context.nodes };
     case 'trigger':
@@ -73,6 +77,23 @@ export function resolveTarget(target: Target, context: TargetContext, ...key: re
     default:
       return context.nodes.includes(target) ? { ends: [target] } : resolveOwnRole(target, context);
   }
+}
+
+/** The first nodes that are a minority both of all nodes and of the voters. */
+function minorityIn(order: readonly NodeId[], context: TargetContext): NodeId[] {
+  const voters = votersIn(order, context);
+  const needed = voters.slice(minorityOf(voters.length));
+  return order.filter((node) => !needed.includes(node)).slice(0, minorityOf(order.length));
+}
+
+/** A majority both of all nodes and of the voters. */
+function majorityIn(order: readonly NodeId[], context: TargetContext): NodeId[] {
+  const votersFirst = new Set([...votersIn(order, context), ...order]);
+  return [...votersFirst].slice(0, majorityOf(order.length));
+}
+
+function votersIn(nodes: readonly NodeId[], { replicas }: TargetContext): NodeId[] {
+  return nodes.filter((node) => replicas?.isNonVoter?.(node) !== true);
 }
 
 export function targetOfPartition({ shape, target }: FaultSpec & { kind: 'partition' }): Target {

@@ -166,6 +166,7 @@ const status: FieldsOf<Omit<Observation, 'groups'>> = {
   halted: 'own',
   voters: 'word',
   hasReplica: 'own',
+  canLead: 'own',
   installedSnapshots: 'word',
 };
 

@@ -69,6 +69,7 @@ export const observation: Schema = z.optional(
       halted: trueOrFalse,
       voters: z.array(aString, 'a list of the names of nodes'),
       hasReplica: trueOrFalse,
+      canLead: trueOrFalse,
       installedSnapshots: aNumber,
       groups: z.record(
         z.string(),

@@ -18,8 +18,11 @@ export class PurposeTrial {
   constructor(nemesis: Nemesis, plan: Plan) {
     this.#nemesis = nemesis;
     this.#plan = plan;
-    this.#replicas = plan.system.nodes.filter((node) => nemesis.replicas.hasReplica(node));
-    this.#follower = this.#replicas.findLast((node) => !nemesis.leaders().includes(node)) ?? '';
+    const { replicas } = nemesis;
+    this.#replicas = plan.system.nodes.filter((node) => replicas.hasReplica(node));
+    const followers = this.#replicas.filter((node) => !nemesis.leaders().includes(node));
+    const voters = this.#replicas.flatMap((node) => replicas.votersOf(node) ?? []);
+    this.#follower = followers.findLast((node) => voters.includes(node)) ?? followers.at(-1) ?? '';
   }
 
   async snapshot(kind: string, { target }: ServiceFault): Promise<TriedStep> {

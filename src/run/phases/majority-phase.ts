@@ -1,5 +1,5 @@
 /** The phase in which some nodes stay down or partitioned, and the others must serve. */
-import { all, type CorePlan, type Ms, type Task } from '../../core/index.ts';
+import { all, type CorePlan, type Ms, type Task, whoServesWith } from '../../core/index.ts';
 import { stopThreads } from '../clients/thread-tasks.ts';
 import type { RunFaults } from '../goals/run-faults.ts';
 import { checkMajorityAvailability, type MajorityResult } from './majority-check.ts';
@@ -10,8 +10,10 @@ import { majorityNodes } from './unavailable.ts';
 /** Does nothing if the plan has no such phase, or if a node is stuck already. */
 export function* majorityPhase(run: Run, faults: RunFaults): Task {
   const { plan, cluster, clock, evidence } = run;
-  const { core, phases } = run.decisions.toPlan();
-  if (core === undefined || phases.coreMs === 0 || faults.isStuck) return;
+  const { core: drawn, phases } = run.decisions.toPlan();
+  if (drawn === undefined || phases.coreMs === 0 || faults.isStuck) return;
+  const core = fitToMembers(drawn, run);
+  if (core !== drawn) run.decisions.choseMajority(core);
 
   run.enter('core');
   const aloneSinceMs = yield* isolateMajority(run, faults);
@@ -27,6 +29,22 @@ export function* majorityPhase(run: Run, faults: RunFaults): Task {
   const counted = evidence.majority;
   const explained = yield* explainMajority(run, counted, core.cuts);
   if (evidence.majority === counted) evidence.majority = explained;
+}
+
+/** The majority was drawn before the nodes reported what they are. So it may do without a node that the others need. */
+function fitToMembers(drawn: CorePlan, { plan, system, options }: Run): CorePlan {
+  const { nodes, config } = plan.system;
+  const serves = (core: CorePlan, whoServes = whoServesWith(system, config)): boolean =>
+    whoServes({ nodes, up: majorityNodes(nodes, core), cuts: core.cuts }).length > 0;
+  if (serves(drawn) || !serves(drawn, whoServesWith(options.system, config))) return drawn;
+
+  let stops: CorePlan['stops'] = [];
+  const how = drawn.stops[0]?.how ?? 'dead';
+  for (const node of new Set([...drawn.stops.map((stop) => stop.node), ...nodes])) {
+    const more = [...stops, { node, how }];
+    if (more.length <= drawn.stops.length && serves({ stops: more, cuts: [] })) stops = more;
+  }
+  return { stops, cuts: [] };
 }
 
 /** Stops the load, heals its faults, and takes the other nodes away. Returns since when the majority has been alone. */

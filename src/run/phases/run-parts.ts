@@ -35,6 +35,7 @@ import { Activity } from '../goals/activity.ts';
 import type { LoadCounts } from '../goals/load-counts.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import type { LivenessEvidence } from './evidence.ts';
+import { Members } from './members.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { Outages } from './outages.ts';
 import { awaitConvergence, type Convergence, convergenceBound, timeoutFactorOf } from './recovery/convergence.ts';
@@ -98,6 +99,7 @@ export class RunParts {
 
   /** Has every task of the run, except those of the executor. */
   readonly scope: TaskScope = new TaskScope();
+  readonly members: Members = new Members();
   readonly nemesis: Nemesis;
   readonly activity: Activity;
   readonly readBack: ReadBack;
@@ -130,7 +132,7 @@ export class RunParts {
     this.workload = workload;
     this.recorder = recorder;
     this.decisions = decisions;
-    this.system = system;
+    this.system = this.members.applyTo(system);
 
     const nemesis = this.#createNemesis(failed);
     const activity = this.#watchActivity(load.distrustsNewStatuses);
@@ -213,7 +215,7 @@ export class RunParts {
       record: (f, value) => recorder.nemesis(f, value),
       failed,
       ...defined({ failoverMaxMs, epochName: leadingEpochName(system), faults: system.catalog.faults }),
-      whoServes: whoServesWith(system, plan.system.config),
+      whoServes: (view) => whoServesWith(this.system, plan.system.config)(view),
       isNodeSilent: (node, found) => this.scope.run(this.#isNodeSilent(node), found),
       servedAtMs: () => this.activity.servedAtMs,
       isBackground: (id) => isInBackground(decisions.toPlan(), id),

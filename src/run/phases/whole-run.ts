@@ -11,6 +11,7 @@ import { awaitConvergence, convergenceBound } from './recovery/convergence.ts';
 import { finalChecks } from './recovery/final-checks.ts';
 import type { Run } from './run.ts';
 import { startNodes } from './start-nodes.ts';
+import { answersIn } from './statuses.ts';
 
 export function* wholeRun(run: Run, load: LoadPhase): Task {
   const measured = yield* setUp(run);
@@ -30,8 +31,11 @@ function* setUp(run: Run): Task<JsonObject> {
   if (clientProgram !== undefined) yield* fromCallback((ready) => clientProgram.whenReady(ready));
   watch.pollStatuses();
   // The load should not begin during an election. If there is no leader in time, the run goes on.
-  const { state } = yield* awaitConvergence({ cluster, system: run.system, asked: () => watch.fitNodes(), bound: convergenceBound(plan) });
+  const asked = () => watch.fitNodes();
+  const { state, bodies = new Map() } = yield* awaitConvergence({ cluster, system: run.system, asked, bound: convergenceBound(plan) });
   run.evidence.togetherAtStart = state !== 'apart';
+  run.members.learn(run.system, answersIn(bodies));
+  run.nemesis.replicas.noteNonVoters(run.members.nonVoters);
   yield* refuseLeftoverData({ ...options, rules: run.kind.load }, watch.fitNodes());
   yield* steps.topology.awaitWorkers?.() ?? [];
   return steps.load.beforeLoad === undefined ? {} : yield* steps.load.beforeLoad();
