@@ -11,6 +11,7 @@ import {
   type Timer,
 } from '../../../src/core/index.ts';
 import { type AttemptResult, error, type HttpRequest, httpClient, ok, transactionOf, valueAfter } from '../../../src/system/index.ts';
+import { isRefusalOfLearner } from './gateway.ts';
 import { afterRanges, rangesRequest } from './ranges.ts';
 import { afterResponse, readRequest } from './transactions.ts';
 import { decode, encode, encodeJson, keyIn, type Stored } from './values.ts';
@@ -45,6 +46,7 @@ export const client: System['client'] = httpClient((context) => {
       return transaction === undefined ? firstRequest(operation, locks, isSerializable) : readRequest(transaction, isSerializable);
     },
     result(operation, { status, body }, request): Next {
+      if (isJsonObject(body) && isRefusalOfLearner(body['message'])) return error('not-leader');
       // A request that failed may still take effect.
       if (status !== 200 || !isJsonObject(body)) return error('internal');
       const steps = rowStepsOf(operation);

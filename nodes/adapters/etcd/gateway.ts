@@ -45,6 +45,11 @@ export async function ask({ host, ports, signal }: Endpoint, path: string, body?
   throw Object.assign(new Error(`${path} was answered with status ${status} (${reason})`), { status });
 }
 
+/** A learner answers only requests for its status, and reads from its own copy. It refuses any other before it has an effect. */
+export function isRefusalOfLearner(message: unknown): boolean {
+  return typeof message === 'string' && message.includes('not supported for learner');
+}
+
 export function unavailable(reason: string): Error {
   return Object.assign(new Error(reason), { status: 503 });
 }

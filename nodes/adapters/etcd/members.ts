@@ -13,7 +13,8 @@ import type {
   RunState,
   ServiceFault,
 } from '../../../src/core/index.ts';
-import { askQuorum, type Endpoint, type ProbedNode, post, refusedIf, unavailable } from './gateway.ts';
+import { messageOf } from '../../../src/core/index.ts';
+import { askQuorum, type Endpoint, isRefusalOfLearner, type ProbedNode, post, refusedIf, unavailable } from './gateway.ts';
 
 /** `name` is absent until the member has started. */
 type Member = { readonly ID: string; readonly name?: string; readonly peerURLs: string[]; readonly isLearner?: boolean };
@@ -68,10 +69,28 @@ export const memberReplacement: ServiceFault = {
   end: { control: restoreVoter },
 };
 
-/** The names of the voters, as this node knows them. */
-export async function readVoters(node: Endpoint): Promise<string[]> {
-  const voters = membersIn(await post(node, LIST_PATH)).filter(({ isLearner }) => !isLearner);
-  return voters.flatMap(({ name }) => name ?? []).sort();
+/** The names of the voters, as this node knows them. A learner does not tell. */
+export async function readVoters(node: ProbedNode): Promise<{ readonly voters?: string[] }> {
+  const nodesById = node.state?.['nodesById'] as ReadonlyMap<string, NodeId> | undefined;
+  const nameOf = ({ ID, name }: Member): string | undefined => (nodesById === undefined ? name : (nodesById.get(ID) ?? ID));
+  try {
+    const voters = membersIn(await post(node, LIST_PATH)).filter(({ isLearner }) => !isLearner);
+    return { voters: voters.flatMap((member) => nameOf(member) ?? []).sort() };
+  } catch (cause) {
+    // Nothing of a run promotes the learner of an attached cluster, so its status must do without voters.
+    if (nodesById !== undefined && isRefusalOfLearner(messageOf(cause))) return {};
+    throw cause;
+  }
+}
+
+/** The members of an attached cluster have other names than its nodes, so each node is asked for its id. */
+export async function learnMemberIds(cluster: ClusterAfterRun): Promise<void> {
+  const nodesById = new Map<string, NodeId>();
+  for (const node of cluster.nodes) {
+    const { header } = await post(endpointOf(cluster, node), '/v3/maintenance/status');
+    nodesById.set(String(Object(header).member_id), node);
+  }
+  cluster.state['nodesById'] = nodesById;
 }
 
 /** An emptied node must join the cluster instead of founding one. A node that has data ignores the flag. */

@@ -10,6 +10,7 @@ import {
   endpointOf,
   joinFlags,
   leadershipTransfer,
+  learnMemberIds,
   memberChange,
   memberReplacement,
   readVoters,
@@ -156,6 +157,7 @@ async function prepare(cluster: RunningCluster): Promise<void> {
   if (isJsonObject(header)) cluster.state['firstRevision'] = Number(header['revision']);
   // Other users of the cluster may compact it at any time.
   noteCompaction(cluster);
+  await learnMemberIds(cluster);
   await removeEarlierLearner(cluster);
 }
 
@@ -176,12 +178,13 @@ async function readState(node: ProbedNode): Promise<Json> {
   const { header, kvs = [], count = 0 } = await post(node, '/v3/kv/range', { ...firstKeys, ...(keyPrefix && prefixRange(keyPrefix)) });
   const { revision = '0' } = isJsonObject(header) ? header : {};
   const keysHash = createHash('sha256').update(JSON.stringify(kvs)).digest('hex').slice(0, 16);
-  // The members of an attached cluster have other names than its nodes, and most of its database is not the run's.
-  if (keyPrefix !== undefined) return { raftState, term, commit, revision, keysHash, ownKeyCount: Number(count) };
+  // Most of the database of an attached cluster is not the run's.
+  if (keyPrefix !== undefined)
+    return { raftState, term, commit, revision, keysHash, ownKeyCount: Number(count), ...(await readVoters(node)) };
   // In small batches, a compaction can take minutes.
   const isCompactingSlowly = String(cmdline).includes('compaction-batch-limit');
   const { hash = 0 } = isCompactingSlowly ? { hash: keysHash } : await post(node, '/v3/maintenance/hash');
-  return { raftState, term, commit, revision, hash, keysHash, voters: await readVoters(node) };
+  return { raftState, term, commit, revision, hash, keysHash, ...(await readVoters(node)) };
 }
 
 /** Equal for nodes with the same data. The revision of an attached cluster never rests while others write to it. */

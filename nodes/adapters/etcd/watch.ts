@@ -18,6 +18,7 @@ interface Body {
   readonly events?: readonly { readonly type?: 'DELETE'; readonly kv: Stored }[];
   readonly compact_revision?: string;
   readonly canceled?: true;
+  readonly isLearner?: true;
 }
 
 type Target = Address & {
@@ -30,7 +31,7 @@ export const watchClient: System['client'] = asyncClient(({ state = {}, keyPrefi
   async open(address) {
     const target = { ...address, agent: new Agent({ keepAlive: true }), keys: prefixRange(`${keyPrefix}k`) };
     // A failure here is definite, while a write on a connection that was never made would have an unknown outcome.
-    await json(await post(target, 'maintenance/status', {}));
+    const isLearner = await askIfLearner(target);
     const watcher = new Watcher(async (from, emit, signal) => {
       const start = Math.max(from, Number(state['firstRevision'] ?? from));
       const response = await post(target, 'watch', { create_request: { ...target.keys, start_revision: start } }, signal);
@@ -39,11 +40,22 @@ export const watchClient: System['client'] = asyncClient(({ state = {}, keyPrefi
       lines.on('error', emit);
       response.on('close', () => emit(new Error('the stream has ended')));
     });
-    return { target, watcher };
+    return { target, watcher, isLearner };
   },
-  attempt: ({ target, watcher }, operation) => (operation.f === 'watch' ? watcher.next(operation.value) : attempt(target, operation)),
+  async attempt(connection, operation) {
+    const { target, watcher } = connection;
+    // A learner serves no watch, but it may have been promoted.
+    if (connection.isLearner) connection.isLearner = await askIfLearner(target);
+    if (connection.isLearner) return error('not-leader');
+    return operation.f === 'watch' ? watcher.next(operation.value) : attempt(target, operation);
+  },
   close: ({ target }) => target.agent.destroy(),
 }));
+
+async function askIfLearner(target: Target): Promise<boolean> {
+  const status = (await json(await post(target, 'maintenance/status', {}))) as Body;
+  return status.isLearner === true;
+}
 
 async function attempt(target: Target, { f, key = '', value }: Operation): Promise<AttemptResult> {
   const requests: Readonly<Record<string, [string, JsonObject]>> = {

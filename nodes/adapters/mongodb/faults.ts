@@ -10,6 +10,7 @@ import {
   type Json,
   messageOf,
   type NodeId,
+  type RunState,
   type ServiceFault,
 } from '../../../src/core/index.ts';
 import { isOutage, onServer, port, type Server, serverOf } from './driver.ts';
@@ -39,6 +40,10 @@ const passingErrors = new Set([
 /** A member of an attached replica set, with the settings that its owner has given it. */
 interface Removal {
   readonly member: Member;
+  /** Its place among the members, by which scripts often name it. */
+  readonly position: number;
+  /** Beside an arbiter, MongoDB may refuse a new member that can be elected: it could win before it has the committed writes. */
+  readonly needsTwoSteps: boolean;
   isUndone: boolean;
 }
 
@@ -87,14 +92,22 @@ async function remove(cluster: ControlledCluster, { mustEmpty }: { readonly must
   const primary = requirePrimary(cluster) === target ? await stepDown(cluster, target) : requirePrimary(cluster);
   const isTarget = (member: Member): boolean => memberNode(member, cluster.state) === target;
   const version = await reconfigure(serverOf(cluster, primary), (members) => {
-    if (cluster.keyPrefix !== undefined) {
-      const member = members.find(isTarget);
-      if (member === undefined) throw refusal(`the primary does not know ${target} as a member`);
-      cluster.state[removalKey(target)] = { member, isUndone: false } satisfies Removal;
-    }
+    if (cluster.keyPrefix !== undefined) noteRemoval(cluster, target, members);
     return members.filter((member) => !isTarget(member));
   });
   return { removed: target, version };
+}
+
+function noteRemoval({ state }: ControlledCluster, target: NodeId, members: readonly Member[]): void {
+  // The member may not have its own settings back yet.
+  if (removalOf(state, target)?.isUndone === false) return;
+  const position = members.findIndex((member) => memberNode(member, state) === target);
+  const member = members[position];
+  if (member === undefined) throw refusal(`the primary does not know ${target} as a member`);
+  const isBesideArbiter = members.some((other) => other !== member && other.arbiterOnly === true);
+  if (member.arbiterOnly === true && isBesideArbiter) throw refusal(`MongoDB may refuse to add ${target} again, as a second arbiter`);
+  const needsTwoSteps = isBesideArbiter && member.priority !== 0;
+  state[removalKey(target)] = { member, position, needsTwoSteps, isUndone: false } satisfies Removal;
 }
 
 /** Resolves to the successor, once it accepts writes. */
@@ -121,8 +134,12 @@ async function requestStepDown(primary: Server): Promise<Json> {
 async function addAgain(cluster: ControlledCluster): Promise<Json> {
   const { state } = cluster;
   const [target = ''] = cluster.targets;
-  const removal = state[removalKey(target)] as Removal | undefined;
-  if (cluster.keyPrefix !== undefined && removal === undefined) return null;
+  if (cluster.keyPrefix !== undefined) {
+    const removal = removalOf(state, target);
+    if (removal === undefined || removal.isUndone) return null;
+    await cluster.start(target);
+    return { added: target, version: await undoRemoval(serverOf(cluster, requirePrimary(cluster)), removal) };
+  }
   const isTarget = (member: Member): boolean => memberNode(member, state) === target;
   const stored = (await request(serverOf(cluster, requirePrimary(cluster)), storedMembers)).find(isTarget);
   if (stored?.newlyAdded === true) throw refusal(`${target} does not vote yet`);
@@ -134,30 +151,55 @@ async function addAgain(cluster: ControlledCluster): Promise<Json> {
   // Even if the target is still a member, a new version is needed: it overrules a removal whose outcome is unknown.
   const version = await reconfigure(serverOf(cluster, requirePrimary(cluster)), (members, next) => {
     if (members.some(isTarget)) return members;
-    if (removal !== undefined) return [...members, removal.member];
     // With an id that is used again, others could credit an emptied member with the writes that it had before.
     return [...members, { _id: cluster.nodes.length + next, host: `${target}:${port}` }];
   });
-  if (removal !== undefined) removal.isUndone = true;
   return { added: target, version };
+}
+
+/**
+ * Gives an attached set its member back, and resolves to the new version. After the first of two steps it rejects with a refusal, and a later
+ * call goes on.
+ */
+async function undoRemoval(primary: Server, removal: Removal): Promise<number> {
+  const { member, position, needsTwoSteps } = removal;
+  const isRemoved = ({ host }: Member): boolean => host === member.host;
+  const stored = (await request(primary, storedMembers)).find(isRemoved);
+  if (needsTwoSteps && stored?.newlyAdded === true) throw refusal(`${member.host} does not vote yet`);
+  const isFirstStep = needsTwoSteps && stored === undefined;
+  const added = isFirstStep ? { ...member, priority: 0 } : member;
+  // Even if it is still a member, a new version is needed: it overrules a removal whose outcome is unknown.
+  const version = await reconfigure(primary, (members) => members.filter((each) => !isRemoved(each)).toSpliced(position, 0, added));
+  if (isFirstStep) throw refusal(`${member.host} does not have its priority yet`);
+  removal.isUndone = true;
+  return version;
 }
 
 /** Adds each member again whose removal has not ended. Only the primary accepts that. */
 export async function cleanUp(cluster: ClusterAfterRun, node: NodeId): Promise<void> {
-  const removals = cluster.nodes.flatMap((each) => (cluster.state[removalKey(each)] as Removal | undefined) ?? []);
+  const removals = cluster.nodes.flatMap((each) => removalOf(cluster.state, each) ?? []);
   for (const removal of removals.filter(({ isUndone }) => !isUndone)) {
-    const { member } = removal;
     try {
-      await reconfigure(serverOf(cluster, node), (members) =>
-        members.some(({ host }) => host === member.host) ? members : [...members, member],
-      );
-      removal.isUndone = true;
+      await undoRemoval(serverOf(cluster, node), removal);
     } catch (cause) {
-      throw new Error(`${member.host} may be left out of the replica set. Add it at the primary: rs.add(${JSON.stringify(member)})`, {
-        cause,
-      });
+      throw new Error(describeRepair(removal), { cause });
     }
   }
+}
+
+/** The commands are right however far the change has come. */
+function describeRepair({ member, needsTwoSteps }: Removal): string {
+  const host = JSON.stringify(member.host);
+  const added = JSON.stringify(needsTwoSteps ? { ...member, priority: 0 } : member);
+  const add = `if (!rs.conf().members.some((m) => m.host === ${host})) rs.add(${added})`;
+  const awaitVote = 'while (rs.status().votingMembersCount < rs.conf().members.filter((m) => m.votes > 0).length) sleep(500)';
+  const raise = `c = rs.conf(); c.members.find((m) => m.host === ${host}).priority = ${member.priority}; rs.reconfig(c)`;
+  const commands = needsTwoSteps ? [add, awaitVote, raise] : [add];
+  return `${member.host} may be left out of the replica set. Add it in mongosh at the primary: ${commands.join('; ')}`;
+}
+
+function removalOf(state: RunState, node: NodeId): Removal | undefined {
+  return state[removalKey(node)] as Removal | undefined;
 }
 
 function removalKey(node: NodeId): string {

@@ -15,3 +15,12 @@ it.each([
 ])('members with the checksums %j have converged: %s', (sums, expected) => {
   expect(converged(new Map(sums.map((data, i) => [`n${i + 1}`, { data }])))).toBe(expected);
 });
+
+it.each([
+  ['an arbiter', { role: 'arbiter', term: 1, data: null }],
+  ['a delayed member', { role: 'secondary', term: 1, isDelayed: true, data: '0' }],
+])('compares the others without %s', (_, other) => {
+  const beside = (...sums: string[]) => converged(new Map(Object.entries([other, ...sums.map((data) => ({ data }))])));
+  expect([beside('7', '7'), beside('7', '8'), beside()]).toEqual([true, false, false]);
+  expect(readStatus(other)).toMatchObject({ hasReplica: false });
+});

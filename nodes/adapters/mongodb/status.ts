@@ -9,6 +9,12 @@ export interface Member {
   readonly host: string;
   /** It does not vote until the primary has seen it finish its initial sync. */
   readonly newlyAdded?: boolean;
+  /** An arbiter votes, and has no data. */
+  readonly arbiterOnly?: boolean;
+  readonly votes?: number;
+  /** With 0, it never becomes the primary. */
+  readonly priority?: number;
+  readonly secondaryDelaySecs?: number;
 }
 
 /** By the errors of `replSetGetStatus`. */
@@ -18,14 +24,16 @@ const rolesOutside: Readonly<Record<string, string>> = { InvalidReplicaSetConfig
 const checksum = [{ $group: { _id: null, sum: { $sum: { $mod: [{ $toHashedIndexKey: '$$ROOT' }, 2 ** 31 - 1] } } } }];
 
 export async function fetchMemberStatus(database: Db, state: RunState): Promise<Json> {
-  const { role, term } = await fetchRoleAndTerm(database);
+  const { role, term, host } = await fetchOwnState(database);
   if (role !== 'primary' && role !== 'secondary') return { role, term, data: null };
   try {
-    const members = (await storedMembers(database)).filter(({ newlyAdded }) => newlyAdded !== true);
-    const voters = members.flatMap((member) => memberNode(member, state) ?? []);
+    const members = await storedMembers(database);
+    const voting = members.filter(({ newlyAdded, votes }) => newlyAdded !== true && votes !== 0);
+    const voters = voting.map((member) => memberNode(member, state) ?? member.host);
+    const { priority, secondaryDelaySecs = 0 } = members.find((member) => member.host === host) ?? {};
+    const limits = { ...(priority === 0 && { canLead: false }), ...(secondaryDelaySecs > 0 && { isDelayed: true }) };
     const [total] = await database.collection(collectionName).aggregate(checksum).toArray();
-    // A part of the voters would give a wrong majority.
-    return { role, term, ...(voters.length === members.length && { voters }), data: String(total?.['sum'] ?? 0) };
+    return { role, term, voters, ...limits, data: String(total?.['sum'] ?? 0) };
   } catch (cause) {
     // The role has changed meanwhile.
     if (Object(cause).name === 'MongoServerError' && isOutage(cause)) return { role, term, data: null };
@@ -33,11 +41,11 @@ export async function fetchMemberStatus(database: Db, state: RunState): Promise<
   }
 }
 
-async function fetchRoleAndTerm(database: Db): Promise<{ readonly role: string; readonly term: number | null }> {
+async function fetchOwnState(database: Db): Promise<{ readonly role: string; readonly term: number | null; readonly host?: string }> {
   try {
     const { members, term } = await database.admin().replSetGetStatus();
-    const { stateStr } = members.find(({ self }: Document) => self);
-    return { role: stateStr.toLowerCase(), term };
+    const { stateStr, name } = members.find(({ self }: Document) => self);
+    return { role: stateStr.toLowerCase(), term, host: name };
   } catch (cause) {
     const role = rolesOutside[Object(cause).codeName];
     if (role === undefined) throw cause;
@@ -69,16 +77,25 @@ export function memberNode({ host }: Pick<Member, 'host'>, state: RunState): Nod
 
 export function readStatus(body: Json): Observation | undefined {
   if (!isJsonObject(body)) return undefined;
-  const { role, term, voters } = body;
+  const { role, term, voters, canLead } = body;
   return {
     role: String(role),
     leads: role === 'primary',
     ...(typeof term === 'number' && term >= 0 && { epoch: term }),
     ...(Array.isArray(voters) && { voters: voters.map(String) }),
+    ...(canLead === false && { canLead }),
+    ...(!keepsCurrentData(body) && { hasReplica: false }),
   };
 }
 
 /** Members that cannot show their data do not agree. */
 export function converged(bodies: ReadonlyMap<NodeId, Json>): boolean {
-  return [...bodies.values()].every((body) => isJsonObject(body) && body['data'] !== null) && sameStatus('data')(bodies);
+  const compared = new Map([...bodies].filter(([, body]) => keepsCurrentData(body)));
+  const haveData = [...compared.values()].every((body) => isJsonObject(body) && body['data'] !== null);
+  return compared.size > 0 && haveData && sameStatus('data')(compared);
+}
+
+/** An arbiter has no data, and a delayed member stays behind on purpose, often for hours. */
+function keepsCurrentData(body: Json): boolean {
+  return !isJsonObject(body) || (body['role'] !== 'arbiter' && body['isDelayed'] !== true);
 }

@@ -73,7 +73,8 @@ export const redis: System = defineSystem({
   converged: sameStatus('data'),
   readStatus(body) {
     if (!isJsonObject(body)) return undefined;
-    return { role: body['role'] === 'master' ? 'primary' : 'replica', leads: body['role'] === 'master' };
+    const leads = body['role'] === 'master';
+    return { role: leads ? 'primary' : 'replica', leads, ...(body['canLead'] === false && { canLead: false }) };
   },
   whoServes: majority,
   // After an outage of several nodes, a replica that lags may become the primary. Arguments can override any setting.
@@ -300,7 +301,8 @@ function readState(address: Address, keyPrefix: string | undefined): Promise<Sta
     const data = createHash('sha256')
       .update(JSON.stringify([keys, values]))
       .digest('hex');
-    return { role, inSync, data };
+    // Sentinel never promotes a replica with this priority.
+    return { role, inSync, data, ...(/^slave_priority:0\b/m.test(information) && { canLead: false }) };
   });
 }
 

@@ -2,7 +2,7 @@
  * Changes of the voters by dynamic reconfiguration. A removed server goes on as a follower without a vote. Each change names the version of
  * the configuration that it replaces, so a delayed request cannot undo a later one.
  */
-import type { ClusterAfterRun, ControlledCluster, Json, NodeId, ServiceFault } from '../../../src/core/index.ts';
+import type { ClusterAfterRun, ControlledCluster, Json, NodeId, RunningCluster, RunState, ServiceFault } from '../../../src/core/index.ts';
 import { ask, inSession, isServing, type Server, serverOf, unavailable } from './commands.ts';
 import type { Session } from './session.ts';
 import { ports, SUPERUSER_LOGIN, serverId, serverLine } from './settings.ts';
@@ -36,10 +36,47 @@ export const memberReplacement: ServiceFault = {
   end: { control: (cluster) => restoreVoter(cluster, { empties: true }) },
 };
 
-/** The voters in the answer to `conf`, or in the znode of the configuration. */
-export function votersIn(configuration: string, nodes: readonly NodeId[]): NodeId[] {
-  const lines = voterLines(configuration);
-  return nodes.filter((node) => lines.has(serverId(nodes, node)));
+/** What a run knows about the servers. */
+interface Ensemble {
+  readonly nodesById: ReadonlyMap<string, NodeId>;
+  /** Only if a server does not answer `conf`: the nodes that were no observers at the start. */
+  readonly fixedVoters?: readonly NodeId[];
+}
+
+/** For nodes that Faultline starts. */
+export function noteServerIds({ nodes, state }: RunningCluster): void {
+  state['ensemble'] = { nodesById: new Map(nodes.map((node) => [serverId(nodes, node), node])) } satisfies Ensemble;
+}
+
+/** The servers of an attached ensemble have ids of their own, which they tell only while they serve. */
+export async function learnServerIds(cluster: RunningCluster): Promise<void> {
+  const nodesById = new Map<string, NodeId>();
+  const participants: NodeId[] = [];
+  for (const node of cluster.nodes) {
+    const server = serverOf(cluster, node);
+    if (!(await ask(server, 'srvr')).includes('Mode: observer')) participants.push(node);
+    const id = idIn(await ask(server, 'conf'));
+    if (id !== undefined) nodesById.set(id, node);
+  }
+  const knowsAll = nodesById.size === cluster.nodes.length;
+  cluster.state['ensemble'] = (knowsAll ? { nodesById } : { nodesById, fixedVoters: participants }) satisfies Ensemble;
+}
+
+/** The voters as this server knows them. It tells none while it has no quorum. */
+export async function readVoters(server: Server, state: RunState): Promise<string[]> {
+  const ensemble = state['ensemble'] as Ensemble | undefined;
+  if (ensemble === undefined) return [];
+  if (ensemble.fixedVoters !== undefined) return [...ensemble.fixedVoters];
+  return votersIn(await ask(server, 'conf'), ensemble.nodesById);
+}
+
+/** The voters in the answer to `conf`. The attach file may not name all of them. */
+export function votersIn(configuration: string, nodesById: ReadonlyMap<string, NodeId>): string[] {
+  return [...voterLines(configuration).keys()].map((id) => nodesById.get(id) ?? `server.${id}`).sort();
+}
+
+function idIn(answerToConf: string): string | undefined {
+  return /^serverId=(\d+)/m.exec(answerToConf)?.[1];
 }
 
 /** By the ids of the servers. */
@@ -105,7 +142,7 @@ async function remove(cluster: ControlledCluster, target: NodeId): Promise<void>
 
 async function askForId(cluster: ControlledCluster, node: NodeId): Promise<string> {
   const answer = await ask(withTimeout(cluster, node), 'conf').catch(() => '');
-  const id = /^serverId=(\d+)/m.exec(answer)?.[1];
+  const id = idIn(answer);
   if (id === undefined) throw unavailable(`${node} has not answered the command conf with its id`);
   return id;
 }

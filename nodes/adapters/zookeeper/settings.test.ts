@@ -9,7 +9,9 @@ const hosts = { n1: '127.0.0.1', n2: '127.0.0.2', n3: '127.0.0.3' };
 const twoMembers = 'server.1=127.0.0.1:2888:3888:participant\nserver.2=127.0.0.2:2888:3888:participant;0.0.0.0:2181\n';
 
 it('counts only participants as voters', () => {
-  expect(votersIn(`${twoMembers}server.3=127.0.0.3:2888:3888:observer\nversion=1`, Object.keys(hosts))).toEqual(['n1', 'n2']);
+  const configuration = `${twoMembers}server.3=127.0.0.3:2888:3888:observer\nversion=1`;
+  expect(votersIn(configuration, new Map(Object.entries({ 1: 'n1', 2: 'n2', 3: 'n3' })))).toEqual(['n1', 'n2']);
+  expect(votersIn(configuration, new Map([['2', 'east']]))).toEqual(['east', 'server.1']);
 });
 
 it('lists a removed server in its own configuration again, with its client port', () => {

@@ -38,8 +38,6 @@ type Launch = Pick<Configured<NodeLaunch, typeof defaultConfig>, 'node' | 'hosts
 
 export async function setUp(launch: Launch, cluster: RunningCluster): Promise<void> {
   const { node, dataFolder } = launch;
-  // The status needs the names of the servers' ids.
-  cluster.state['nodes'] = cluster.nodes;
   const script = 'cd "$1" && echo "$2" > myid && printf %s "$3" > zoo.cfg';
   await cluster.run(node, { file: 'sh', args: ['-c', script, 'sh', dataFolder, serverId(cluster.nodes, node), initialSettings(launch)] });
 }

@@ -5,7 +5,7 @@ import { FaultlineError, isJsonObject, type RunningCluster, type System } from '
 import { defineSystem, majority } from '../../../src/system/index.ts';
 import { client } from './client.ts';
 import { ask, isServing, serverOf } from './commands.ts';
-import { cleanUp, memberRemoval, memberReplacement, votersIn } from './members.ts';
+import { cleanUp, learnServerIds, memberRemoval, memberReplacement, noteServerIds, readVoters } from './members.ts';
 import { plans } from './plans.ts';
 import { defaultConfig, ports, prepareRejoin, propertiesOf, SYNC_LIMIT, setUp } from './settings.ts';
 import { snapshot } from './snapshot.ts';
@@ -25,6 +25,7 @@ export const zookeeper: System = defineSystem({
   fileSystem: 'ext4',
   setUp,
   bootstrap,
+  prepare,
   cleanUp,
   launch(launch) {
     const { dataFolder, config, args } = launch;
@@ -39,9 +40,7 @@ export const zookeeper: System = defineSystem({
     const field = (name: string): string | undefined => new RegExp(`^${name}: (.*)$`, 'm').exec(answer)?.[1];
     // The upper half of a zxid is the epoch of the leader that proposed it.
     const epoch = Number(BigInt(field('Zxid') ?? 0) >> 32n);
-    const nodes = node.state?.['nodes'];
-    const voters = Array.isArray(nodes) ? votersIn(await ask(node, 'conf'), nodes) : [];
-    // A server without a quorum does not tell its configuration.
+    const voters = await readVoters(node, node.state ?? {});
     return { mode: field('Mode') ?? 'looking', epoch, znodes: Number(field('Node count') ?? 0), ...(voters.length > 0 && { voters }) };
   },
   // A server tells its data only to a session, and opening one is a write. The final reads compare the values.
@@ -92,8 +91,18 @@ export const zookeeper: System = defineSystem({
   client,
 });
 
-/** Waits until every node serves. Its first snapshot, which ZooKeeper does not sync but needs for a restart, then survives power cuts. */
+/** ZooKeeper does not sync its first snapshot, but needs it for a restart. Once a node serves, that snapshot survives power cuts. */
 async function bootstrap(cluster: RunningCluster): Promise<void> {
+  noteServerIds(cluster);
+  await awaitService(cluster);
+}
+
+async function prepare(cluster: RunningCluster): Promise<void> {
+  await awaitService(cluster);
+  await learnServerIds(cluster);
+}
+
+async function awaitService(cluster: RunningCluster): Promise<void> {
   const { nodes, signal } = cluster;
   for (const node of nodes) while (!(await isServing(serverOf(cluster, node)))) await delay(100, undefined, { signal });
 }
