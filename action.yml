@@ -61,8 +61,14 @@ runs:
       with:
         name: ${{ inputs.artifact }}
         # `latest` links to the last run, which would be uploaded twice.
-        # One name that NTFS forbids, as in the data of a node, would fail the upload.
+        # One name that NTFS forbids would fail the upload.
+        # The nodes' data, and a history or trace that holds a secret, are not masked.
         path: |
           ${{ inputs.results }}
           !${{ inputs.results }}/latest
+          !${{ inputs.results }}/*/**/work
+          !${{ inputs.results }}/*/**/zeroed
+          !${{ inputs.results }}/*/**/unmasked
+          !${{ inputs.results }}/*/**/data
+          !${{ inputs.results }}/*/**/lines.txt
           !${{ inputs.results }}/**/*[":<>|*?]*

@@ -15,6 +15,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { quote } from '../report/index.ts';
+import { Secrets } from '../run/index.ts';
 import type { DurableMark } from './replay.ts';
 import { type Command, DATA_FOLDER } from './sandbox.ts';
 
@@ -34,6 +35,8 @@ export interface Judgement {
 
 /** The exit codes of a system's check. No runtime uses them for its own failures. */
 export const checkExitCodes = { valid: 0, invalid: 41, timeout: 42, skipped: 43, unknown: 44 } as const;
+
+const secrets = new Secrets({});
 
 export interface Program {
   readonly isSystem: boolean;
@@ -78,7 +81,7 @@ export function createCrashProgram(spec: ProgramSpec): Program {
       why: output.find((line) => /^(?:fail|error|fatal|panic)/i.test(line)) ?? errorIn(output),
     }),
     marksIn: () => [],
-    lastLineOf: (lines) => lines.at(-1),
+    lastLineOf: (lines) => secrets.maskLog(lines.join('\n')).split('\n').at(-1) || undefined,
     actionsIn: () => [],
   };
 }
@@ -141,7 +144,7 @@ function systemProgram(plan: Plan): Program {
       const last = lines
         .map(parseJson)
         .findLast((fields) => isJsonObject(fields) && fields['type'] === 'ok' && fields['isChange'] === true);
-      return isJsonObject(last) ? [last['f'], last['key'] ?? [], JSON.stringify(last['value'])].flat().join(' ') : undefined;
+      return isJsonObject(last) ? secrets.mask([last['f'], last['key'] ?? [], JSON.stringify(last['value'])].flat().join(' ')) : undefined;
     },
   };
 }

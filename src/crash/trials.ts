@@ -16,7 +16,7 @@ import { removeInside } from '../cluster/local/index.ts';
 import { hostBootId, runTool } from '../cluster/namespaces/index.ts';
 import { badInput, type FaultlineError, type Ms, orUndefined, withoutColors } from '../core/index.ts';
 import { formatCount, formatDuration } from '../report/index.ts';
-import type { JobLimit } from '../run/index.ts';
+import { type JobLimit, Secrets } from '../run/index.ts';
 import { FOLDER_MODE, folderToVolumeCalls } from './disk-state.ts';
 import type { Judgement, Program } from './program.ts';
 import { CrashRecord, type Moment, type State } from './record.ts';
@@ -352,7 +352,8 @@ function readOutput(file: string): string[] {
   fs.readSync(fd, bytes, 0, half, 0);
   fs.readSync(fd, bytes, half, bytes.length - half, size - bytes.length + half);
   fs.closeSync(fd);
-  return withoutColors(bytes.toString())
+  return new Secrets({})
+    .maskLog(withoutColors(bytes.toString()))
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '');
 }

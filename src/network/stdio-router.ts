@@ -51,7 +51,7 @@ export interface StdioRouterOptions extends Pick<StdioNetwork, 'nodes' | 'config
   /** More is a storm. For virtual time, in which nodes never fall behind. Default: no limit. */
   readonly messagesPerSecondMax?: number;
   /** Masks secrets in a line. */
-  readonly filter?: (line: string) => string;
+  readonly filter?: ((line: string) => string) | undefined;
   /** The time that the world itself needs for a message. Default: 0. */
   transitMs?(message: StdioMessage): Ms;
   /** Called with the fate of each message. */

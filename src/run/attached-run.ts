@@ -16,7 +16,7 @@ import {
   possibleFaults,
   type ResolvedSystem,
 } from '../core/index.ts';
-import { findSecrets, isSecretName, type Secrets } from '../secrets/index.ts';
+import { findSecrets, isSecretName, type MaskedLineListener, type Secrets } from '../secrets/index.ts';
 import { cleanUpAfterRun } from './clean-up.ts';
 import { blindCheckersOf } from './plan/attached-system.ts';
 
@@ -30,11 +30,12 @@ interface AttachSettings {
   readonly isTemporary?: boolean;
   readonly credentials: ServiceCredentials;
   readonly secrets: Secrets;
+  readonly masked?: MaskedLineListener;
 }
 
 export async function attach(
   attachment: Attachment,
-  { plan, secrets, credentials, ...settings }: AttachSettings,
+  { plan, secrets, masked, credentials, ...settings }: AttachSettings,
 ): Promise<AttachedCluster> {
   learnSecrets(attachment, secrets);
   const cluster = await openAttachedCluster({
@@ -44,7 +45,7 @@ export async function attach(
     readyTimeoutMs: plan.phases.readyTimeoutMs,
     credentials: credentials.get(settings.system.services[0].name) ?? {},
     faults: builtInFaultsOf(plan),
-    filter: (line) => secrets.maskLine(line),
+    openLogFilter: (node) => secrets.openLogFilter(node, masked),
   });
   const { cleanUp } = settings.system.services[0].nodes;
   let leftover: string | undefined;

@@ -5,7 +5,14 @@
 
 export { surveyTarget } from '../cluster/attached/index.ts';
 export { diskLacks } from '../cluster/local/index.ts';
-export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from '../secrets/index.ts';
+export {
+  environmentNamePattern,
+  MASKED_CHARS_MIN,
+  type NodeEnvironment,
+  requireEnvironment,
+  resultsShape,
+  Secrets,
+} from '../secrets/index.ts';
 export { buildId, packedFile } from './build-id.ts';
 export { writeBundle } from './bundle/write-bundle.ts';
 export { AssertionCheck } from './checks/assertion-check.ts';
@@ -62,8 +69,10 @@ export {
   workloadsFor,
 } from './plan/systems.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
+export { secretsOf } from './record/declarations.ts';
 export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
 export { stoppedOnViolation } from './record/load-watch.ts';
+export { maskedRun } from './record/masked-run.ts';
 export { withCurrentNextSteps } from './record/next-steps.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, extractClientScript, stepsOf, withStoriesOfRun } from './record/write-report.ts';

@@ -44,7 +44,7 @@ import {
 } from '../core/index.ts';
 import { DecisionLog } from '../nemesis/index.ts';
 import type { PlayedScenario } from '../report/index.ts';
-import { findingShape, type NodeEnvironment, Secrets } from '../secrets/index.ts';
+import { findingShape, type MaskedLineListener, type NodeEnvironment, type Secrets } from '../secrets/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { attach, attachedGoals, seesCrashes } from './attached-run.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
@@ -66,7 +66,7 @@ import { RunSystem } from './phases/run-system.ts';
 import { diskMethodOf } from './plan/power-cuts.ts';
 import { readOnlyOperations } from './plan/systems.ts';
 import { plannedRestartGoals } from './planned-restarts.ts';
-import { declarationsOf } from './record/declarations.ts';
+import { secretsOf } from './record/declarations.ts';
 import { EndedScenarios } from './record/ended-scenarios.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
@@ -182,6 +182,7 @@ class LocalRun {
   readonly #looks = new Map<'tcp' | 'unix', Promise<void>>();
   /** By their `what`. */
   readonly #portGoals = new Map<string, Goal>();
+  readonly #masked: MaskedLineListener = (node, number, original) => this.#record.logs.masked(node, number, original);
 
   constructor(options: LocalRunOptions, credentials: ServiceCredentials, writer: RunWriter) {
     const { plan, workload, system, checkers } = options;
@@ -190,7 +191,7 @@ class LocalRun {
     this.#system = new RunSystem(plan, system, workload);
     this.#writer = writer;
     this.#exhaustion = new ExhaustionWatch(plan, writer, (error) => this.#phases?.fail(error));
-    this.#secrets = new Secrets({ ...options.environment, ...tokensOf(credentials) }, declarationsOf(plan, system));
+    this.#secrets = secretsOf(plan, system, { ...options.environment, ...tokensOf(credentials) });
     this.#clientProgram = new ClientProgram({
       plan,
       system,
@@ -478,7 +479,7 @@ class LocalRun {
     }
     const { runId, dir: runFolder } = this.#writer;
     const settings = { plan: this.#options.plan, system, runId, runFolder, credentials: this.#credentials, secrets: this.#secrets };
-    this.#attached = await attach(system.attachment, settings);
+    this.#attached = await attach(system.attachment, { ...settings, masked: this.#masked });
     return this.#attached;
   }
 
@@ -492,6 +493,7 @@ class LocalRun {
     const settings = {
       runId: this.#writer.runId,
       runFolder: this.#writer.dir,
+      traceFolder: this.#writer.traceFolder,
       system,
       nodes: nodesWithJobs(plan.system),
       seed: plan.seed,
@@ -504,7 +506,7 @@ class LocalRun {
       machines: world.privateNamespaces ? namespaceMachines(this.#traffic(), ofMachines) : undefined,
       separateClocks: kinds.includes('clock'),
       diskMethod: diskMethodOf({ plan, system }),
-      secrets: this.#secrets.forNodes(this.#options.environment ?? {}),
+      secrets: this.#secrets.forNodes(this.#options.environment ?? {}, this.#masked),
     };
     return new Promise((resolve, reject) => {
       createLocalCluster(settings, (error, cluster) =>

@@ -28,6 +28,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { quote } from '../report/index.ts';
+import { findingShape, type Secrets, verdictShape } from '../secrets/index.ts';
 import { openRun, parseRunName, type RunReader, runFiles, writeAtomically } from '../store/index.ts';
 import { parsePlan } from '../suite/index.ts';
 import { guardWorkload } from '../system/resolve.ts';
@@ -47,6 +48,7 @@ import {
   transactionNames,
   workloadNamed,
 } from './plan/systems.ts';
+import { secretsOf } from './record/declarations.ts';
 import { inOrderOfTime } from './record/merged-traces.ts';
 import { storedScenarioBase } from './record/next-steps.ts';
 import { RunRecord } from './record/run-record.ts';
@@ -87,16 +89,18 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
   const names = options.checkers ?? plan.checkers;
   const earlier = reader.verdict();
   if (earlier !== undefined && hadNoCluster(earlier)) return { ...earlier, dir: reader.dir };
+  const secrets = secretsOf(plan, system);
   // Only the run itself knew when a resource ran out or a fault failed.
   const isKept = (name: string): boolean =>
     Object.values(doubts).some((doubt) => doubt === earlier?.results[name]?.reason) || (system === undefined && needsModule(name, plan));
   const limits = options.budgetMs === undefined ? plan.limits : { ...plan.limits, checkerBudgetMs: options.budgetMs };
   const anew = names.filter((name) => !isKept(name));
-  const record = openRecord({ ...plan, limits }, anew, system);
+  const record = openRecord({ ...plan, limits }, anew, system, secrets);
   try {
     feedRecord(record, reader);
     const lacksTrace = (name: string): boolean => earlier?.discarded === true && record.checkersOfTraces.includes(name);
-    return judgeRecord({ reader, plan, earlier, record, names, system, isKept: (name) => isKept(name) || lacksTrace(name) });
+    const verdict = judgeRecord({ reader, plan, earlier, record, names, system, isKept: (name) => isKept(name) || lacksTrace(name) });
+    return secrets.maskValue(verdict, verdictShape);
   } finally {
     record.close();
   }
@@ -209,14 +213,14 @@ function fromHere(path: string): string {
   return short.startsWith('..') ? path : short;
 }
 
-function openRecord(plan: Plan, names: readonly string[], system: ResolvedSystem | undefined): RunRecord {
+function openRecord(plan: Plan, names: readonly string[], system: ResolvedSystem | undefined, secrets: Secrets): RunRecord {
   const workload = system === undefined ? recordedWorkload(plan) : guardedWorkload(plan, system);
   const checkers = chooseCheckers(names, system ?? (plan.system.from === undefined ? builtInSystems.get(plan.system.name) : undefined));
   const traced = tracedOf(plan);
   if (workload === undefined) throw badInput('unknown-workload', `the plan's workload "${plan.workload.name}" is not known here`);
   if (traced === undefined) throw badInput('unknown-system', `the plan's system "${plan.system.name}" is not known here`);
   // The run's folder may be read-only.
-  return new RunRecord({ plan, workload, traced, checkers, spillDir: tmpdir() });
+  return new RunRecord({ plan, workload, traced, checkers, secrets, spillDir: tmpdir() });
 }
 
 /** Passes a run's stored events and traces to the checkers. */
@@ -251,7 +255,9 @@ export function watchRun(
     const traced = tracedOf(plan);
     if (workload === undefined || traced === undefined) return undefined;
     const early = [...checkersFor().values()].filter(({ name, reportsEarly }) => reportsEarly === true && plan.checkers.includes(name));
-    const checkers = openCheckers({ plan, model: workload.model, traced, checkers: early, found });
+    const secrets = secretsOf(plan);
+    const show = (checker: string, finding: Finding): void => found(checker, secrets.maskValue(finding, findingShape));
+    const checkers = openCheckers({ plan, model: workload.model, traced, checkers: early, found: show });
     return {
       checkers: early.map(({ name }) => name),
       epochName: recordedEpochName(plan),

@@ -4,6 +4,7 @@ import type { ModuleProcess } from '../cluster/simulated/programs/index.ts';
 import {
   defined,
   type Finding,
+  getOrInsert,
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
@@ -19,7 +20,7 @@ import {
   type TraceItem,
 } from '../core/index.ts';
 import { DecisionLog } from '../nemesis/index.ts';
-import { findingShape, Secrets } from '../secrets/index.ts';
+import { findingShape, type Secrets } from '../secrets/index.ts';
 import { createRun, openRun, type RunWriter } from '../store/index.ts';
 import { mapServices } from '../system/resolve.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
@@ -33,7 +34,7 @@ import { RunSystem } from './phases/run-system.ts';
 import type { Expansion } from './plan/expand.ts';
 import { programSimulator, providedModules } from './plan/programs.ts';
 import { servicesInSimulation } from './plan/systems.ts';
-import { declarationsOf } from './record/declarations.ts';
+import { secretsOf } from './record/declarations.ts';
 import { stoppedOnViolation } from './record/load-watch.ts';
 import { RunRecord } from './record/run-record.ts';
 import type { AskGate } from './record/verdict.ts';
@@ -115,7 +116,8 @@ class Simulation {
   readonly #system: RunSystem;
   /** Only for a system of Node programs. */
   readonly #module: ModuleProcess | undefined;
-  readonly #secrets: Secrets | undefined;
+  readonly #secrets: Secrets;
+  readonly #logFilters = new Map<NodeId, (line: string, number: number) => string>();
   readonly #decisions: DecisionLog;
   readonly #record: RunRecord;
   readonly #wallStart = performance.now();
@@ -140,11 +142,11 @@ class Simulation {
       mapServices(system, (service) => this.#module?.bridge(service) ?? {}),
       workload,
     );
-    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, declarationsOf(plan, system));
+    this.#secrets = secretsOf(plan, system);
     this.#decisions = new DecisionLog(plan);
     this.#record = new RunRecord({
       decisions: this.#decisions,
-      ...defined({ secrets: this.#secrets }),
+      secrets: this.#secrets,
       workload: this.#system.workload,
       plan,
       checkers,
@@ -167,14 +169,17 @@ class Simulation {
   #runToVerdict(): SimulatedRun {
     const writer = this.#writer;
     const { onEvent, note, askGate, varied, reproduce, scenarioBase } = this.#options;
-    const line = (text: string): void => {
+    // A replay masks its lines too, so they still equal the stored ones.
+    const line = (original: string): void => {
+      const text = this.#secrets.mask(original);
       this.#record.write((files) => files.event(text));
       onEvent?.(text);
     };
     const options = {
       plan: this.#plan,
       system: this.#system.system,
-      launched: this.#secrets?.launched.bind(this.#secrets),
+      filter: (text: string) => this.#secrets.maskLog(text),
+      launched: this.#secrets.launched.bind(this.#secrets),
       ...(writer === undefined && onEvent === undefined ? {} : { onEvent: line }),
     };
     const module = this.#module;
@@ -182,8 +187,7 @@ class Simulation {
       ? createSimulatedCluster(options)
       : programSimulator().createProgramCluster({ ...options, module, onLog: (node, atMs, text) => this.#log(node, atMs, text) });
     const outcome = skippedPhases(this.#options.expansion) ?? this.#system.withFailure(this.#phasesIn(cluster));
-    for (const message of [...this.#warnings, ...(cluster.warnings?.() ?? [])])
-      this.#options.warn?.(this.#secrets?.mask(message) ?? message);
+    for (const message of [...this.#warnings, ...(cluster.warnings?.() ?? [])]) this.#options.warn?.(this.#secrets.mask(message));
     const results = this.#record.results(outcome);
     for (const [name, { verdict, findings }] of Object.entries(results)) {
       const rules = [...new Set(findings.map(({ rule }) => rule))];
@@ -246,7 +250,7 @@ class Simulation {
       },
       note: (note) => record.note(note),
       warn: (message) => void (this.#warnings.size < WARNINGS_MAX && this.#warnings.add(message)),
-      hide: (secret) => this.#secrets?.hide(secret),
+      hide: (secret) => this.#secrets.hide(secret),
       recordCall: this.#calls?.client.bind(this.#calls),
       counts: record.counts,
       decisions: this.#decisions,
@@ -278,13 +282,15 @@ class Simulation {
   }
 
   #log(node: NodeId, atMs: Ms, line: string): void {
-    this.#record.write((writer) => writer.log(node, `[${atMs.toFixed(3)} ms] ${this.#secrets?.maskLine(line) ?? line}`));
+    const masked = getOrInsert(this.#logFilters, node, () => this.#secrets.openLogFilter(node))(line, 0);
+    this.#record.write((writer) => writer.log(node, `[${atMs.toFixed(3)} ms] ${masked}`));
     this.#record.assertions.logLine(node, line, `the output of ${node}`);
-    this.#record.logs.logLine(node, this.#secrets?.maskLine(line) ?? line, atMs);
+    if (masked !== line) this.#record.logs.masked(node, undefined, line);
+    this.#record.logs.logLine(node, masked, atMs);
   }
 
   #show(checker: string, finding: Finding): void {
-    withRealWorld(() => this.#options.found?.(checker, this.#secrets?.maskValue(finding, findingShape) ?? finding));
+    withRealWorld(() => this.#options.found?.(checker, this.#secrets.maskValue(finding, findingShape)));
   }
 
   #found(checker: string, finding: Finding): void {

@@ -1,15 +1,14 @@
 /**
- * The secrets of a run that goes to strangers. The run has masked the values that it was given. A bundle also hides those that the
- * description and the plan spell out, and whatever a name or a form gives away.
+ * The secrets of a run that goes to strangers. A bundle has copies of the description and the plan, in which the secrets are replaced.
+ * Its record is masked again, because it includes the history, and may come from an earlier release.
  */
 import { unescape as percentDecoded } from 'node:querystring';
-import { type CallEvent, type CallStories, getOrInsert, type Json, withoutColors } from '../core/index.ts';
+import { type CallEvent, type CallStories, getOrInsert } from '../core/index.ts';
 import { withoutUnreadableBody } from './bodies.ts';
 import { maskCredentials, REDACTED, replaceSpans } from './credentials.ts';
 import { type DescriptionFile, findInDescription } from './descriptions.ts';
-import { isCommonWord, isSecretField, isSecretName } from './names.ts';
+import { isCommonWord, isSecretField } from './names.ts';
 import { type Declarations, Secrets } from './secrets.ts';
-import { type Masker, maskByShape, type Shape } from './shape.ts';
 import { storiesShape } from './stored-shapes.ts';
 
 export class BundleSecrets {
@@ -34,8 +33,8 @@ export class BundleSecrets {
   }
 
   /** To be called when all descriptions and settings have been seen. */
-  forRecord(declarations: Declarations): RecordSecrets {
-    return new RecordSecrets(new Secrets(Object.fromEntries([...this.#values].entries()), declarations));
+  forRecord(declarations: Declarations): Secrets {
+    return new Secrets(Object.fromEntries([...this.#values].entries()), declarations);
   }
 
   #add(secret: string): void {
@@ -48,24 +47,11 @@ export class BundleSecrets {
   }
 }
 
-/** Masks what a run has recorded. */
-export class RecordSecrets {
+/** Masks the stories of a run, and leaves out the bodies that cannot be searched. */
+export class BundleStories {
   readonly #secrets: Secrets;
   /** Equal bodies get the same number, so that a story still shows what was sent again. */
   readonly #leftOut = new Map<string, number>();
-
-  readonly #byName: Masker = {
-    text: (text, leaf, field) => {
-      if (leaf === 'data' && isSecretField(field, text)) return REDACTED;
-      return this.#secrets.isDeclared(text) ? text : maskCredentials(text, 'log');
-    },
-    // A fencing token is evidence.
-    number: (value, leaf, field) => (leaf === 'data' && isSecretName(field) && !/token/i.test(field) ? REDACTED : value),
-    nameOf(key, { name }, field) {
-      if (isSecretName(field) && !/token/i.test(field)) return field;
-      return key === 'value' && typeof name === 'string' ? name : key;
-    },
-  };
 
   constructor(secrets: Secrets) {
     this.#secrets = secrets;
@@ -76,19 +62,6 @@ export class RecordSecrets {
     return this.#leftOut.size;
   }
 
-  text(text: string): string {
-    // Colour codes may stand between a name and its value.
-    return maskCredentials(this.#secrets.mask(withoutColors(text)), 'log');
-  }
-
-  value<T>(value: T, shape: Shape): T {
-    return maskByShape(this.#secrets.maskValue(value, shape) as Json, shape, this.#byName) as T;
-  }
-
-  event<T>(event: T): T {
-    return maskByShape(this.#secrets.maskEvent(event) as Json, this.#secrets.historyShape, this.#byName) as T;
-  }
-
   /** An earlier release has masked less in its stories, so they are masked again. */
   stories(calls: CallStories): CallStories {
     const stories = calls.stories.map((story) => ({
@@ -96,7 +69,7 @@ export class RecordSecrets {
       events: story.events.map((event) => this.#message(event, story.id)),
       logLines: story.logLines.map((line) => ({ ...line, text: this.#secrets.maskMessage(line.text) })),
     }));
-    return this.value({ ...calls, stories }, storiesShape);
+    return this.#secrets.maskValue({ ...calls, stories }, storiesShape);
   }
 
   #message(event: CallEvent, id: number): CallEvent {

@@ -30,7 +30,7 @@ it.each([
 
 it('masks a value in the log of a bundle although colour codes stand around it', () => {
   const line = '\u001b[36mpassword\u001b[0m=\u001b[1mhunter2\u001b[0m id=7';
-  expect(new BundleSecrets([], []).forRecord({}).text(line)).toBe('password=REDACTED id=7');
+  expect(new BundleSecrets([], []).forRecord({}).mask(line)).toBe('password=REDACTED id=7');
 });
 
 it('masks a text that follows its name in a binary format', () => {

@@ -2,7 +2,7 @@
  * Finds secrets that nobody has told us, by the name before them or by their form: `password: x`, `<Password>x</Password>`,
  * `postgres://user:x@host`. A value without a name or a form stays.
  */
-import { looksGenerated, NAME_STEMS, type NameRating, rateName } from './names.ts';
+import { isCounter, looksGenerated, NAME_STEMS, type NameRating, rateName } from './names.ts';
 
 export const MASK = '***';
 /** Unlike `***`, this word is a valid value in YAML, URLs and shells, so a masked description still runs. */
@@ -26,6 +26,11 @@ export type ValueLimit = (from: number) => number | undefined;
 /** The text without its secrets, each of which is passed to `found`. */
 export function maskCredentials(text: string, kind: TextKind, found?: (secret: string) => void): string {
   return replaceSpans(text, findCredentials(text, kind), kind === 'message' ? MASK : REDACTED, found);
+}
+
+/** A quick test that most texts fail. Nothing is found in those. */
+export function hasSignOfCredential(text: string): boolean {
+  return anyStem.test(text) || anySign.test(text);
 }
 
 /** The secrets in a command or a setting. */
@@ -93,7 +98,7 @@ const anywhere: readonly RegExp[] = [
   after(String.raw`(?: [^<>]{0,400})?(?<!/)>\s*`, String.raw`[^<\s](?:[^<]*[^<\s])?(?=\s*(?:</|$))`, openingTag),
   after(`["'][^<>]{0,400}(?<!/)>`, '[^<]+(?=</)', `=["']${anyName}`),
   // A name and its value in fields or attributes of their own.
-  after(String.raw`\\?["'],? {0,4}\\?["']?value${fieldSeparator}`, `${quotedTwice}|${quoted}`),
+  after(String.raw`\\?["'],?\s{0,40}\\?["']?value${fieldSeparator}`, `${quotedTwice}|${quoted}`),
   // A part of a multipart form, also with its line breaks escaped.
   after(String.raw`"?(?:;.*)?(?:\r?\n[\w\-]+:.*)*\r?\n\r?\n`, String.raw`(?:(?!\r?\n--)[^])+`, `name="?${anyName}`),
   after(String.raw`\\?"(?:\\r)?\\n(?:\\r)?\\n`, String.raw`(?:(?!(?:\\r)?\\n--).)+`),
@@ -106,6 +111,8 @@ const assigned: readonly RegExp[] = [
 ];
 const entry = after(String.raw`["']?(?:: +(?:&\w+ +)?| += +|: *[\|>]-?\s+)`, restOfEntry);
 const field = after(fieldSeparator, valueInMessage);
+/** How a finding quotes a row: `(id 7, password "x")`. */
+const column = after(' ', String.raw`"(?:[^"\\]|\\.)*"?`, String.raw`(?:\(|, )${anyName}`);
 
 const notations: Readonly<Record<TextKind, readonly RegExp[]>> = {
   message: [
@@ -120,15 +127,19 @@ const notations: Readonly<Record<TextKind, readonly RegExp[]>> = {
     // A binary format that writes a name, a length and a text. The last byte of the length may be printable.
     after(String.raw`[\0-\x09\x0b\x0c\x0e-\x1f\ufffd·]{1,9}`, String.raw`(?:[^\p{Cc}\ufffd·][\0·]+)?[^\p{Cc}\ufffd·]+`),
   ],
-  log: [...anywhere, ...assigned, entry, field],
+  log: [...anywhere, ...assigned, entry, field, column],
   settings: [...anywhere, ...assigned, entry],
   code: [...anywhere, ...assigned],
 };
+
+/** This `pass` is no password. */
+const outcome = /\b(?:a|not) pass$/;
 
 const NAME_CHARS_MAX = 60;
 const DOUBTFUL_CHARS_MAX = 2048;
 const nameCharacter = /[\w.%[\]-]/;
 const stems = new RegExp(NAME_STEMS, 'gi');
+const anyStem = new RegExp(NAME_STEMS, 'i');
 
 function findByName(search: Search): Span[] {
   const { text } = search;
@@ -151,6 +162,7 @@ function valuesAfter(search: Search, name: Span): Span[] {
   const placedName = text.slice(Math.max(0, name.from - 2), name.from).padStart(2, '\n') + text.slice(name.from, name.to);
   const rating = ratePlacedName(placedName, kind);
   if (rating === undefined) return [];
+  if (kind === 'log' && outcome.test(text.slice(Math.max(0, name.from - 5), name.to))) return [];
   // A value that is rejected is searched again from its beginning, so a long line would take quadratic time.
   const searched = rating === 'secret' ? text : text.slice(0, name.to + DOUBTFUL_CHARS_MAX);
   for (const pattern of notations[kind]) {
@@ -158,9 +170,24 @@ function valuesAfter(search: Search, name: Span): Span[] {
     const [, separator = '', value] = pattern.exec(searched) ?? [];
     if (value === undefined) continue;
     const from = name.to + separator.length;
-    return secretsInValue(search, { from, to: from + value.length }, rating, placedName);
+    const { length } = kind === 'log' && pattern === entry ? valueInSentence(text, name, value) : value;
+    return secretsInValue(search, { from, to: from + length }, rating, placedName.slice(2));
   }
   return [];
+}
+
+/** Words for a secret that also end the first half of an error, as in `cannot renew the token: connection refused`. */
+const noun = /^[a-z] (?:token|pass|secret|credentials?|authorization|cookie|jwt|pin|salt)$/i;
+const plainWord = /^(?:[A-Z]?[a-z]{1,14}|[A-Z]{2,14})[:;.)]?$/;
+
+/** In a log, the words after `name: value` often explain a failure. Returns the beginning of `rest` that may be secret. */
+function valueInSentence(text: string, { from, to }: Span, rest: string): string {
+  const name = text.slice(Math.max(0, from - 2), to);
+  const [first = '', second] = rest.split(' ', 2);
+  if (/^(?:Bearer|Basic|Token)$/.test(first)) return rest;
+  if (/^(?:true|false|yes|no)\W*$/i.test(first)) return '';
+  if (noun.test(name) && plainWord.test(first) && (second !== undefined || /token/i.test(name))) return '';
+  return looksGenerated(first) && !/cookie|authorization/i.test(name) ? first : rest;
 }
 
 /** A plain key counts in a query string, and any key in a header of its own. */
@@ -176,6 +203,8 @@ const noSecret = /^(?:true|false|null|none|yes|no|on|off|undefined|\*\*\*|\$[A-Z
 /** The sources of a `capture`. */
 const source = /^\$(?:$|[.[])|^(?:header|cookie) +\S+(?: +decoded)?$/;
 const placeholder = /\$\{[^}]*\}?|\{[A-Za-z][\w.-]*(?:\}(?![A-Za-z\d])|$)/g;
+/** Advice quotes such parts of a description. */
+const template = /^(?:\$?\{[A-Za-z][A-Za-z_.-]*\}|\$\.[\w.]+)(?:$|[\s`'"])/;
 /** What stands between two strings of code, as in `'token: ' + token + '.'`. */
 const betweenStrings = /^\s*[+,)].*[+,(:]\s*$/;
 
@@ -190,9 +219,8 @@ export function secretsInValue({ text, kind, limit }: Search, written: Span, rat
   const to = quote !== undefined && whole.endsWith(quote) ? written.to - quote.length : written.to;
   let value = text.slice(from, Math.min(to, end));
   if (quote === undefined) value = value.replace(rating === 'secret' ? /\s+#.*/ : /\s.*/s, '');
-  // A fencing token is evidence, and a number for a salt is its length.
-  const isCounter = /token|salt/i.test(name) && /^\d{1,7}\b/.test(value);
-  if (isCounter || noSecret.test(value)) return [];
+  if (isCounter(name, value) || noSecret.test(value)) return [];
+  if (kind === 'log' && template.test(value)) return [];
   if (kind === 'code' && betweenStrings.test(value)) return [];
   if (kind === 'code' || kind === 'settings') {
     if (source.test(value)) return [];
@@ -218,7 +246,7 @@ interface Form {
 }
 
 const forms: readonly Form[] = [
-  { sign: /-----BEGIN/, pattern: /(-----BEGIN [A-Z ]*PRIVATE KEY-----\s*)([^-]*[^-\s])/g, rating: 'secret' },
+  { sign: /-----BEGIN/, pattern: /(-----BEGIN [A-Z ]*PRIVATE KEY-----(?! +[a-z]+\b)\s*)([^-]*[^-\s])/g, rating: 'secret' },
   { sign: /eyJ/, pattern: /((?<![\w-])|\\[nt])(eyJ[\w-]+\.[\w-]+\.[\w-]*)/g, rating: 'secret' },
   { sign: /Bearer |Basic /, pattern: /(\b(?:Bearer|Basic) )(?![a-z]+\b(?![.~+/=-]\w))([\w.~+/=-]{8,})/g, rating: 'secret' },
   { sign: /[Bb]earer |BEARER /, pattern: /(\bBearer )([\w.~+/=-]+)/gi, rating: 'secret', kind: 'message' },
@@ -234,6 +262,9 @@ const forms: readonly Form[] = [
   // The password and the user of a URL.
   { sign: /@/, pattern: /(:\/\/[^\s:/@]{0,200}:)([^\s/"']+)(?=@)/g, rating: 'secret' },
   { sign: /@/, pattern: /(:\/\/[^\s:/@]{0,200}:)([^\s/]{1,400})(?=@)/g, rating: 'secret', kind: 'message' },
+  // A finding may have cut the quotation of a URL or of a JSON Web Token before the part that gives it away.
+  { sign: /…|\.\.\./, pattern: /(:\/\/[\w.%+-]{0,200}:)(?!\d*[….])([^\s/"'@…]{1,400})(?=…|\.\.\.)/g, rating: 'secret', kind: 'log' },
+  { sign: /eyJ/, pattern: /((?<![\w-]))(eyJ[\w-]+\.?[\w-]*)(?=…|\.\.\.)/g, rating: 'secret', kind: 'log' },
   { sign: /@/, pattern: /(:\/\/)([\w+=-]+)(?=@)/g, rating: 'doubtful' },
   // The same without a scheme, as in `user:x@tcp(host)/db`. An image with a tag and a digest looks alike.
   { sign: /@/, pattern: /((?<![\w:/.-])[\w.-]{1,64}:)([^\s/"']{1,200})(?=@(?!sha\d+:)(?:[\w.{}-]*[(/]|[\w.-]+:\d))/g, rating: 'secret' },

@@ -11,6 +11,10 @@ export interface DescriptionFile {
   readonly isCode: boolean;
 }
 
+export function secretsInDescription(file: DescriptionFile): string[] {
+  return findInDescription(file).map(({ from, to }) => file.text.slice(from, to));
+}
+
 export function findInDescription({ path, text, isCode }: DescriptionFile): Span[] {
   if (isCode) return [...findCredentials(text, 'code'), ...findInVariablesOfCode(text)];
   if (isYamlPath(path)) return findInYaml(text);

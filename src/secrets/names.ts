@@ -9,8 +9,8 @@ import { unescape as percentDecoded } from 'node:querystring';
  */
 export type NameRating = 'secret' | 'mention' | 'doubtful';
 
-/** Every name with a rating has one of these. A search for them keeps long logs fast. */
-export const NAME_STEMS = 'pass|pw|secret|token|key|cred|auth|cookie|pin|otp|sid|sig|session|[cx]srf|jwt|salt|pepper';
+/** Every name with a rating has one of these. A search for them keeps long logs fast, so it skips the `"key"` of every operation. */
+export const NAME_STEMS = 'pass|pw|secret|token|key(?<!"key(?="))|cred|auth|cookie|pin|otp|sid|sig|session|[cx]srf|jwt|salt|pepper';
 
 /** These count even if they are run together with another word, as in `csrfmiddlewaretoken`. */
 const longWords = [
@@ -57,6 +57,12 @@ export function isSecretName(name: string): boolean {
 export function isSecretField(name: string, value: string): boolean {
   const rating = stems.test(name) ? rateName(name) : undefined;
   return rating === 'secret' || (rating !== undefined && !/\s/.test(value) && looksGenerated(value));
+}
+
+/** A fencing token is evidence, a number for a salt is its length, and a compaction counts its passes. */
+export function isCounter(name: string, value: string): boolean {
+  if (/^token$|fenc/i.test(name)) return /^\d+\b/.test(value);
+  return /token|salt/i.test(name) ? /^\d{1,7}\b/.test(value) : /^pass$/i.test(name) && /^\d{1,3}\b/.test(value);
 }
 
 function splitNameWords(name: string): string[] {

@@ -97,13 +97,10 @@ describe('a value that is also one of our words', () => {
   });
 });
 
-it('a password that a description spells out stays in logs, and is masked in stories', () => {
+it('a password that a description spells out is masked in logs and stories', () => {
   const secrets = new Secrets({}, { publicNames: ['DB_PW', 'MODE'] });
   secrets.learn({ DB_PW: 'hunter-22', MODE: 'replicated' });
-  expect([secrets.mask('hunter-22 replicated'), secrets.maskMessage('hunter-22 replicated')]).toEqual([
-    'hunter-22 replicated',
-    '*** replicated',
-  ]);
+  expect([secrets.mask('hunter-22 replicated'), secrets.maskMessage('hunter-22 replicated')]).toEqual(['*** replicated', '*** replicated']);
 });
 
 describe('a plan whose nodes had variables', () => {

@@ -387,6 +387,9 @@ const result: Shape = {
   data: (value) => (optionalJsonField(value, 'type') === 'lanes' ? lanes : measured),
 } satisfies Record<keyof CheckerResult, Shape>;
 
+/** The results of checkers, by their names. */
+export const resultsShape: Shape = new Named(result);
+
 const goal: FieldsOf<Goal> = {
   id: 'word',
   scenario: 'word',
@@ -508,7 +511,7 @@ export const verdictShape: Shape = {
   images: { reference: 'data', digest: 'word', user: 'data', nodes: 'own' },
   restarts: 'word',
   checkers: new Named({ verdict: 'own', reason: 'data', reasons: 'data' }),
-  results: new Named(result),
+  results: resultsShape,
   leading: {
     checker: 'word',
     rule: 'word',

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { closeSync, mkdirSync, openSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, renameSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import {
   badInput,
@@ -12,6 +12,7 @@ import {
   messageOf,
   type NodeId,
   type NodeObservation,
+  orUndefined,
   type Plan,
   planNamePattern,
   type RunSummary,
@@ -27,6 +28,8 @@ import type { LogTime } from './open-run.ts';
 
 /** Maximum number of runs of one plan and seed that begin in the same millisecond. */
 const SUFFIX_MAX = 1000;
+
+const unmaskedTraces = join(runFiles.unmasked, runFiles.trace);
 
 export interface CreateRunOptions {
   /** The results folder; created if it does not exist. */
@@ -54,7 +57,7 @@ export function createRun({ root, plan, startedAt, seed = plan.seed, keepsLatest
   orUnwritable(parent, () => mkdirSync(parent, { recursive: true }));
   const dir = makeExclusively(parent, runName(startedAt, seed));
   // A simulated run has no processes, so it needs no working folders.
-  const folders = [runFiles.trace, runFiles.logs, ...(worldNamed(plan.world).realProcesses ? [runFiles.work] : [])];
+  const folders = [runFiles.unmasked, unmaskedTraces, runFiles.logs, ...(worldNamed(plan.world).realProcesses ? [runFiles.work] : [])];
   for (const name of folders) orUnwritable(dir, () => mkdirSync(join(dir, name)));
   write(dir, runFiles.running, describeThisProcess());
   write(dir, runFiles.plan, plan);
@@ -134,10 +137,16 @@ export interface RunWriter {
   readonly dir: string;
   /** Unique among all runs on this machine. */
   readonly runId: string;
+  /** Where real nodes write their traces. Absolute path. */
+  readonly traceFolder: string;
   /** Harmless failures: `latest` could not be set. */
   readonly warnings: readonly string[];
   /** Writes one line before it returns, so a kill of this process loses nothing. After a failed write every call throws. */
   history(event: HistoryEvent): void;
+  /** Moves the history to `unmasked/`. To be called before an event with a secret is written. */
+  withholdHistory(): void;
+  /** Moves the traces out of `unmasked/` if `isMasked` says so. To be called once, when they are complete. */
+  releaseTraces(isMasked: () => boolean): void;
   /** Writes one line to `notes.jsonl`: attempts, late replies and other remarks. */
   note(note: JsonObject): void;
   /** Buffers an observation, and writes it shortly afterwards in the run's time. The file exists once a node has reported. */
@@ -168,15 +177,29 @@ function openRunWriter(dir: string, runId: string): RunWriter {
   const logs = new Map<NodeId, GatheredFile>();
   const events = new GatheredFile(join(dir, runFiles.events));
   const observations = new ObservationFile(join(dir, runFiles.observations));
+  const unmasked = join(dir, runFiles.unmasked);
+  const traceFolder = join(dir, unmaskedTraces);
+  let isWithheld = false;
   return {
     dir,
     runId,
+    traceFolder,
     warnings: [],
     history: (event) => history.append(event),
+    withholdHistory() {
+      if (!isWithheld) orUnwritable(dir, () => renameSync(join(dir, runFiles.history), join(unmasked, runFiles.history)));
+      isWithheld = true;
+    },
+    releaseTraces(isMasked) {
+      for (const file of traces.values()) file.flush();
+      if (isMasked()) orUnwritable(dir, () => renameSync(traceFolder, join(dir, runFiles.trace)));
+      // This fails unless the folder is empty.
+      orUndefined(() => rmdirSync(unmasked));
+    },
     note: (note) => notes.append(note),
     observation: (observation) => observations.add(observation),
     trace(event) {
-      const file = getOrInsert(traces, event.node, () => new GatheredFile(join(dir, runFiles.trace, `${event.node}.jsonl`)));
+      const file = getOrInsert(traces, event.node, () => new GatheredFile(join(traceFolder, `${event.node}.jsonl`)));
       file.add(JSON.stringify(event));
     },
     event: (line) => events.add(line),
@@ -194,7 +217,7 @@ function openRunWriter(dir: string, runId: string): RunWriter {
     },
     report: (html) => replace(join(dir, runFiles.report), html),
     discardTraces() {
-      for (const name of [runFiles.trace, runFiles.events])
+      for (const name of [runFiles.trace, unmaskedTraces, runFiles.events])
         orUnwritable(dir, () => rmSync(join(dir, name), { recursive: true, force: true }));
     },
     close() {

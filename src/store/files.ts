@@ -18,9 +18,21 @@ export const runFiles = {
   logs: 'logs',
   logTimes: 'log-times.jsonl',
   work: 'work',
+  /** Holds the history and the traces in place of the run's folder, if they may have a secret. See `storedPath`. */
+  unmasked: 'unmasked',
   /** In place of a plan and a verdict, for `faultline crash`. */
   search: 'crash.json',
 } as const;
+
+/**
+ * Where a file or folder of a run is. Checkers need the history and the traces unmasked, and CI must not upload a secret. So the history
+ * moves to `unmasked/` before it gets one, and the traces, which nodes write themselves, leave that folder only after they have been
+ * searched. Whenever the harness is killed, the other files are masked.
+ */
+export function storedPath(dir: string, name: string): string {
+  const unmasked = join(dir, runFiles.unmasked, name);
+  return existsSync(unmasked) ? unmasked : join(dir, name);
+}
 
 /** The link in the results folder that points at the newest run. */
 export const latestLink = 'latest';

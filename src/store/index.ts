@@ -29,7 +29,7 @@ export {
   writeFailures,
 } from './campaigns.ts';
 export { createRun, createSearchFolder, pointLatest, type RunWriter } from './create-run.ts';
-export { isRunning, parseRunName, runFiles, temporaryBeside, writeAll, writeAtomically } from './files.ts';
+export { isRunning, parseRunName, runFiles, storedPath, temporaryBeside, writeAll, writeAtomically } from './files.ts';
 export { cleanRuns, findRun, listRunFolders, listRuns, type RunFolder, removeRuns, runBeforeSearch } from './list-runs.ts';
-export { type LogTime, openRun, parseObservation, type RunReader, readLines, readVerdict } from './open-run.ts';
+export { type LogTime, openRun, parseObservation, type RunReader, readLines, readVerdict, requireHistory } from './open-run.ts';
 export { SpilledSequence } from './spilled-sequence.ts';

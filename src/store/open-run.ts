@@ -17,7 +17,7 @@ import {
   TraceLines,
 } from '../core/index.ts';
 import { parseVerdict } from '../formats/index.ts';
-import { runFiles } from './files.ts';
+import { runFiles, storedPath } from './files.ts';
 
 /** Validates the text of a `plan.json`; `file` is for error messages. */
 export type PlanParser = (text: string, file: string) => Plan;
@@ -73,16 +73,15 @@ export function openRun(dir: string, parsePlan: PlanParser): RunReader {
   const planFile = join(folder, runFiles.plan);
   const plan = parsePlan(readPlanText(folder, planFile), planFile);
   const warnings: string[] = [];
+  const traceFiles = () => listFilesWithEnding(storedPath(folder, runFiles.trace), '.jsonl');
   return {
     dir: folder,
     plan,
     warnings,
-    history: () => readHistoryFile(requireFile(join(folder, runFiles.history)), (warning) => void warnings.push(warning)),
-    trace: () => readTraces(join(folder, runFiles.trace), plan.system.nodes),
-    traces: () =>
-      new Map(listFilesWithEnding(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTrace(name, path)])),
-    traceTexts: () =>
-      new Map(listFilesWithEnding(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTraceTexts(path)])),
+    history: () => readHistoryFile(requireHistory(folder), (warning) => void warnings.push(warning)),
+    trace: () => readTraces(storedPath(folder, runFiles.trace), plan.system.nodes),
+    traces: () => new Map(traceFiles().map(({ name, path }) => [name, () => readTrace(name, path)])),
+    traceTexts: () => new Map(traceFiles().map(({ name, path }) => [name, () => readTraceTexts(path)])),
     observations: () => readObservations(join(folder, runFiles.observations)),
     verdict: () => readVerdict(folder),
     calls: () => readCalls(join(folder, runFiles.calls)),
@@ -101,9 +100,13 @@ function readPlanText(folder: string, planFile: string): string {
   });
 }
 
-function requireFile(path: string): string {
+/** Returns the path of the run's history. */
+export function requireHistory(dir: string): string {
+  const path = storedPath(dir, runFiles.history);
   if (existsSync(path)) return path;
-  throw badInput('history-missing', 'Expected the history of the run, got no such file: there is nothing to check.', { file: path });
+  const why = `A history that holds a secret is in ${runFiles.unmasked}/, which artifacts of CI and downloads leave out`;
+  const advice = `Read the run's ${runFiles.report}, or repeat the run with \`faultline run\` and its ${runFiles.plan}`;
+  throw badInput('history-missing', `Expected the history of the run, got no such file. ${why}. ${advice}.`, { file: path });
 }
 
 function* readTraces(folder: string, nodes: readonly NodeId[]): Generator<TraceItem> {

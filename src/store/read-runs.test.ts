@@ -38,6 +38,7 @@ function record({ name = 'smoke', seed = 1, second = 0, outcome = 'pass', events
   const plan = { format: 1, name, seed, system: { nodes: ['n1', 'n2', 'n10'] } } as unknown as Plan;
   const writer = createRun({ root, plan, startedAt: new Date(Date.UTC(2026, 10, 21, 6, 0, second)) });
   for (const event of events) writer.history(event);
+  writer.releaseTraces(() => true);
   if (outcome !== '') writer.verdict({ ...verdict, outcome: outcome as RunVerdict['outcome'] });
   if (close) writer.close();
   return writer.dir;

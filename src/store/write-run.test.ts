@@ -46,7 +46,7 @@ describe('createRun', () => {
     expect(dir).toBe(join(root, 'smoke', '20261121T063725.123Z-42'));
     expect(JSON.parse(readFileSync(join(dir, 'plan.json'), 'utf8'))).toEqual(plan);
     expect(readFileSync(join(dir, 'history.jsonl'), 'utf8')).toBe('');
-    for (const folder of ['trace', 'logs', 'work']) expect(lstatSync(join(dir, folder)).isDirectory()).toBe(true);
+    for (const folder of ['unmasked/trace', 'logs', 'work']) expect(lstatSync(join(dir, folder)).isDirectory()).toBe(true);
   });
 
   it('creates no working folder for a simulated run, and can name the folder after another seed', () => {

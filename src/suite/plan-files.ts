@@ -37,7 +37,8 @@ export function findPlanFiles(paths: readonly string[], folder: string, problems
 function plansAt(path: string): string[] {
   if (!isFolder(path)) return isPlanFile(path) ? [path] : [];
   const names = readdirSync(path).filter((name) => !name.startsWith('.'));
-  if (names.includes('plan.json') && names.includes('history.jsonl')) return [join(path, 'plan.json')];
+  if (names.includes('plan.json') && ['history.jsonl', 'notes.jsonl'].some((name) => names.includes(name)))
+    return [join(path, 'plan.json')];
   return names.sort().flatMap((name) => plansAt(join(path, name)));
 }
 

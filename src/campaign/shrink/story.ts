@@ -26,7 +26,7 @@ import {
 } from '../../core/index.ts';
 import { describeFinding, findingsInOrder } from '../../findings/index.ts';
 import { describeAffected, readable, stepLines } from '../../report/index.ts';
-import { stepsOf } from '../../run/index.ts';
+import { secretsOf, stepsOf } from '../../run/index.ts';
 import { type PlanSize, phaseOf } from './search.ts';
 
 /** Limits the description of a run that could not be shrunk much. */
@@ -69,7 +69,9 @@ export interface ToldRun extends Required<StoryContext> {
 /** If the operations are too many, as those of a drawn load always are, only those that the finding cites are told. */
 export function describeRun(run: ToldRun): string[] {
   const { plan, finding, scenarios } = run;
-  const told = plan.aims?.kind !== 'sequence' ? run : repeatsOfFinding(run);
+  const secrets = secretsOf(plan);
+  const masked = { ...run, history: run.history.map((event) => secrets.maskEvent(event)) };
+  const told = plan.aims?.kind !== 'sequence' ? masked : repeatsOfFinding(masked);
   const whole = plan.load.script === undefined ? undefined : describeSteps(plan, told.history, told);
   if (whole !== undefined && whole.length <= LINES_MAX) return [...describeScenarios(scenarios), ...whole];
   return [...describeScenarios(scenarios), ...describeSteps(plan, withCitedOperations(told.history, finding), told)];

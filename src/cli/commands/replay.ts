@@ -5,7 +5,7 @@ import { listRuns, movePlan, type RecordedRun, replayRun, runCampaign } from '..
 import { badInput, defined, exitCodes, type Outcome, type Plan, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
 import { formatReplay, quote } from '../../report/index.ts';
 import { buildId, inNewTask, resolvePlan } from '../../run/index.ts';
-import { openRun } from '../../store/index.ts';
+import { openRun, runFiles } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
 import { findRunFolder, pathInRun } from '../options/latest-run.ts';
@@ -127,7 +127,8 @@ async function readRecorded(
   run: string,
   root: string,
 ): Promise<{ readonly recorded: RecordedRun; readonly systems: Systems; readonly file: string }> {
-  const isPlanOfRun = basename(run) === 'plan.json' && existsSync(join(dirname(run), 'history.jsonl'));
+  const isPlanOfRun =
+    basename(run) === 'plan.json' && [runFiles.history, runFiles.notes].some((name) => existsSync(join(dirname(run), name)));
   if (isPlanFile(run) && !isPlanOfRun) {
     const { plan, systems } = await readPlan(run);
     return { recorded: { plan }, systems, file: run };

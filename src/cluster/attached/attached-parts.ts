@@ -27,6 +27,7 @@ import {
   type Drive,
   followShellCommand,
   type Guard,
+  type LineFilter,
   type LocalClock,
   type ModuleCalls,
   Outages,
@@ -68,8 +69,8 @@ export interface AttachedOptions {
   readonly credentials: Credentials;
   /** The built-in faults that the plan may have, so that the hosts must allow them. */
   readonly faults: readonly (keyof HostLacks)[];
-  /** Masks secrets in a line of a log. */
-  readonly filter: (line: string) => string;
+  /** Returns what masks the secrets in a node's log. */
+  readonly openLogFilter: (node: NodeId) => LineFilter;
 }
 
 export class AttachedParts {
@@ -246,7 +247,7 @@ export class AttachedParts {
   }
 
   #createNodes(): void {
-    const { attachment, system, runFolder, readyTimeoutMs, filter } = this.options;
+    const { attachment, system, runFolder, readyTimeoutMs, openLogFilter } = this.options;
     const { clock, signal, outages, observers } = this;
     const context = {
       attachment,
@@ -262,7 +263,7 @@ export class AttachedParts {
       setRunning: (node: NodeId, isRunning: boolean) => this.proxies.setRunning(node, isRunning),
     };
     for (const [node, address] of Object.entries(attachment.nodes)) {
-      const log = new NodeLog(join(runFolder, 'logs', `${node}.log`), clock, filter);
+      const log = new NodeLog(join(runFolder, 'logs', `${node}.log`), clock, openLogFilter(node));
       this.nodes.set(node, new AttachedNode(node, address, this.#hosts.get(node), log, context));
     }
   }

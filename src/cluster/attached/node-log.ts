@@ -1,19 +1,20 @@
 /** The log of one attached node: what the command `logs` prints during the run, masked like the log of a local node. */
 import { closeSync, fstatSync, writeSync } from 'node:fs';
 import { type Clock, type LogExplanation, type Ms, toError } from '../../core/index.ts';
-import { LogLines, openLogPart, readCrash, readLastLines } from '../local/index.ts';
+import { type LineFilter, LogLines, openLogPart, readCrash, readLastLines } from '../local/index.ts';
 
 export class NodeLog {
   readonly file: string;
   /** Set if the command has ended before the run did. */
   endedBy: string | undefined;
   readonly #lines: LogLines;
-  readonly #filter: (line: string) => string;
+  readonly #filter: LineFilter;
+  #lineCount = 0;
   #descriptor: number | undefined;
   #offset = 0;
   #bootOffset = 0;
 
-  constructor(file: string, clock: Clock, filter: (line: string) => string) {
+  constructor(file: string, clock: Clock, filter: LineFilter) {
     this.file = file;
     this.#lines = new LogLines(clock);
     this.#filter = filter;
@@ -22,6 +23,7 @@ export class NodeLog {
   /** Earlier lines are dropped: a command may begin with old ones, and a panic of yesterday is no finding of this run. */
   open(heading: string): void {
     const { fd, offset } = openLogPart(this.file, heading, this.#lines);
+    this.#lineCount += 1;
     this.#descriptor = fd;
     this.#offset = offset;
     this.#bootOffset = offset;
@@ -34,9 +36,10 @@ export class NodeLog {
 
   add(line: string): void {
     if (this.#descriptor === undefined) return;
-    const bytes = Buffer.from(`${this.#filter(line)}\n`);
+    this.#lineCount += 1;
+    const bytes = Buffer.from(`${this.#filter(line, this.#lineCount)}\n`);
     this.#lines.add(bytes);
-    this.#lines.announce(Buffer.alloc(0), bytes);
+    this.#lines.announce(Buffer.alloc(0), Buffer.from(`${line}\n`));
     try {
       for (let offset = 0; offset < bytes.length; ) offset += writeSync(this.#descriptor, bytes, offset);
     } catch (error) {

@@ -50,6 +50,8 @@ export interface LocalClusterOptions {
   readonly runId: string;
   /** Contains `trace/`, `logs/` and `work/`. `work/` is removed when the cluster is closed. */
   readonly runFolder: string;
+  /** Used in place of `trace/`. */
+  readonly traceFolder?: string;
   readonly system: ResolvedSystem;
   /** What clients need to reach the nodes. Default: nothing. */
   readonly credentials?: ServiceCredentials;
@@ -192,7 +194,10 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
       nodes,
       clock,
       expose,
-      ...defined({ filter: secrets?.filter, isEmpty: secrets?.isEmpty }),
+      traceFolder: base.traceFolder,
+      openLogFilter: secrets && (secrets.openLogFilter ?? (() => secrets.filter)),
+      // A launch command may still bring a secret, but by then it has been given the path of the trace.
+      traceFilter: secrets?.isEmpty?.() === true ? undefined : (secrets?.traceFilter ?? secrets?.filter),
     });
     return { userOf, workFolder, machines, clocks, outputs, assertions };
   } catch (error) {

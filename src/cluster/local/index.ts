@@ -19,6 +19,7 @@ export { diskLacks } from './fuse-disks.ts';
 export { type Guard, noGuard, removeInside, startGuard, sweepRun, targetHeld } from './guard.ts';
 export { type LineProcess, startLineProcess } from './line-process.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
+export type { LineFilter } from './log-file.ts';
 export { openLogPart, readCrash, readLastLines } from './log-file.ts';
 export { LogLines } from './log-pipe.ts';
 export type { PortLink } from './machines.ts';

@@ -2,11 +2,12 @@
  * A program that the harness talks to on its standard streams, and that is no node: no fault affects it, and it needs no cluster. It has
  * the marks of its run, by which the guard finds it. Its standard error becomes a log of the run.
  */
-import { existsSync, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Deadline, type Ms, type ProgramCommand } from '../../core/index.ts';
 import { processClock } from './clock.ts';
 import { openNodeOutputs } from './log-file.ts';
+import type { NodeSecrets } from './node-context.ts';
 import { type NodeProcess, spawnProcess } from './process.ts';
 import { findProgram, isProgram } from './system-programs.ts';
 
@@ -20,8 +21,7 @@ export interface LineProcessOptions {
   readonly command: ProgramCommand & { readonly cwd: string };
   readonly runId: string;
   readonly runFolder: string;
-  /** Masks secrets in a line of the log. */
-  readonly filter: (line: string) => string;
+  readonly secrets: Required<Pick<NodeSecrets, 'filter' | 'openLogFilter'>>;
   received(chunk: Buffer): void;
   outputEnded(): void;
   /** `how`: `exit code 1`, `SIGSEGV`. */
@@ -38,14 +38,13 @@ export interface LineProcess {
 
 /** Throws if the program cannot be started. */
 export function startLineProcess(options: LineProcessOptions): LineProcess {
-  const { name, command, runId, filter } = options;
+  const { name, command, runId } = options;
+  const { filter, openLogFilter } = options.secrets;
   const file = resolveExecutable(command);
   const runFolder = resolve(options.runFolder);
   const clock = processClock();
   mkdirSync(runFolder, { recursive: true });
-  // A secret may become known after the start, as from the launch of a node, so the log is filtered wherever that is possible.
-  const isEmpty = (): boolean => !existsSync('/proc/self/fd');
-  const outputs = openNodeOutputs({ runFolder, scratch: runFolder, nodes: [name], clock, filter, isEmpty });
+  const outputs = openNodeOutputs({ runFolder, nodes: [name], clock, openLogFilter });
   const { logFile, lines } = outputs.of(name);
   let spawned: NodeProcess;
   try {

@@ -1,4 +1,4 @@
-import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readSync, rmSync, unlinkSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
   type Clock,
@@ -26,6 +26,11 @@ const TAIL_BYTES_MAX = 64 * 1024;
 /** The error of a crash is searched in this much of a log. The stacks of ten thousand goroutines fit into it. */
 const CRASH_BYTES_MAX = 8 * 1024 * 1024;
 
+/** Masks secrets in whole lines. */
+type TextFilter = (text: string) => string;
+/** Masks secrets in the lines of one file, which it gets in their order. `number` counts from 1. */
+export type LineFilter = (line: string, number: number) => string;
+
 /** One boot's part of a node's log. */
 interface LogPart {
   readonly file: string;
@@ -48,8 +53,8 @@ export function openLogPart(file: string, heading: string, lines?: LogLines): Lo
  * The last lines of the log after `offset`. If the log ends with a long error, these are the first lines of the error. Each line is
  * filtered before it is cut, so that no part of a secret remains.
  */
-export function readLastLines(file: string, offset: number, filter: (line: string) => string = (line) => line): string[] {
-  const lines = readTail(file, offset).map((line) => filter(line));
+export function readLastLines(file: string, offset: number, filter?: TextFilter): string[] {
+  const lines = filtered(readTail(file, offset), filter);
   // A stack trace of many threads, as in Go, is longer than what is kept. Its beginning shows why the node ended.
   const { from: errorFrom = lines.length, at = errorFrom } = findError(lines) ?? {};
   const kept = lines.slice(Math.max(0, Math.min(errorFrom, lines.length - LAST_LINE_COUNT_MAX)));
@@ -59,14 +64,13 @@ export function readLastLines(file: string, offset: number, filter: (line: strin
 }
 
 interface CrashLog {
-  /** Masks secrets in a line. */
-  readonly filter?: ((line: string) => string) | undefined;
+  readonly filter?: TextFilter | undefined;
   readonly logPatterns?: readonly RegExp[] | undefined;
 }
 
 /** The error of a program that has ended by itself, and whose part of the log begins at `offset`. */
-export function readCrash(file: string, offset: number, { filter = (line) => line, logPatterns }: CrashLog = {}): LogExplanation {
-  const lines = readTail(file, offset, CRASH_BYTES_MAX).map((line) => cut(filter(line)));
+export function readCrash(file: string, offset: number, { filter, logPatterns }: CrashLog = {}): LogExplanation {
+  const lines = filtered(readTail(file, offset, CRASH_BYTES_MAX), filter).map(cut);
   return explainCrash(lines, { logPatterns });
 }
 
@@ -88,6 +92,11 @@ export function readTail(file: string, offset: number, bytesMax: number = TAIL_B
   }
 }
 
+/** The lines are filtered together, because a secret may extend over several. */
+function filtered(lines: string[], filter: TextFilter | undefined): string[] {
+  return filter === undefined || lines.length === 0 ? lines : filter(lines.join('\n')).split('\n');
+}
+
 function cut(line: string): string {
   return line.length <= LAST_LINE_LENGTH_MAX ? line : `${line.slice(0, LAST_LINE_LENGTH_MAX)}…`;
 }
@@ -107,11 +116,12 @@ interface FilteredCopy {
 }
 
 /** The copy is created with its first line. Only complete lines are filtered, even if a line arrives in several reads. */
-export function openFilteredCopy(from: string, to: string, filter: (line: string) => string): FilteredCopy {
+export function openFilteredCopy(from: string, to: string, filter: LineFilter): FilteredCopy {
   const source = openGrowingFile(from);
-  const decoder = new TextDecoder();
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   let pending = '';
   let isCut = false;
+  let lineCount = 0;
   let target: number | undefined;
 
   function take(text: string): void {
@@ -125,7 +135,8 @@ export function openFilteredCopy(from: string, to: string, filter: (line: string
 
   /** Filters a complete line. Nothing is kept of a line that is too long: a part of it could end with a part of a secret. */
   function filterLine(line: string): string {
-    const kept = isCut || line.length > FILTERED_LINE_CHARS_MAX ? LINE_CUT_NOTICE : filter(line);
+    lineCount += 1;
+    const kept = isCut || line.length > FILTERED_LINE_CHARS_MAX ? LINE_CUT_NOTICE : filter(line, lineCount);
     isCut = false;
     return kept;
   }
@@ -236,6 +247,24 @@ function openUnnamedFile(folder: string, name: string, expose?: Machines['expose
   return { path: exposed ?? join(descriptors, String(fd)), close: () => closeSync(fd) };
 }
 
+/** Only the harness opens a log by its path. Without /proc, the file keeps its name until it is closed. */
+function openUnfilteredLog(folder: string, name: string): UnnamedFile {
+  mkdirSync(folder, { recursive: true });
+  const path = join(folder, name);
+  const fd = openSync(path, 'w+', 0o600);
+  // In a namespace of process ids, /proc may know this process by another id.
+  const unnamed = `/proc/self/fd/${fd}`;
+  const hasProc = existsSync(unnamed);
+  if (hasProc) unlinkSync(path);
+  return {
+    path: hasProc ? unnamed : path,
+    close() {
+      closeSync(fd);
+      if (!hasProc) rmSync(path, { force: true });
+    },
+  };
+}
+
 /** Triggers see a trace event at most this long after it is written. */
 const TRACE_POLL_MS: Ms = 5;
 /** Limit for one read of a file, so that a node with very much output does not delay the clients. */
@@ -295,12 +324,12 @@ export function followTraces(files: ReadonlyMap<NodeId, string>, clock: Clock, o
   };
 }
 
-/** How often the nodes' output is filtered and copied to the run's folder. A kill of the harness loses at most this much. */
+/** How often output that passes no `LogPipe` is filtered and copied to the run's folder. A kill of the harness loses at most this much. */
 const COPY_EVERY_MS: Ms = 100;
 
 /** The files that one node's process writes. */
 export interface NodeOutput {
-  /** To be read for each start: the path changes when the first secret becomes known. */
+  /** The unfiltered log, for the harness alone. */
   readonly logFile: string;
   readonly traceFile: string;
   /** Path of the log after the run. */
@@ -320,21 +349,24 @@ interface NodeOutputsOptions {
   readonly scratch?: string;
   readonly nodes: readonly NodeId[];
   readonly clock: Clock;
-  /** Masks secrets in a line. Absent if lines are kept as they are. */
-  readonly filter?: (line: string) => string;
-  /** Whether the filter knows no secret so far. Default: false. */
-  readonly isEmpty?: (() => boolean) | undefined;
+  /** Default: `trace` in the run's folder. */
+  readonly traceFolder?: string | undefined;
+  /** Returns the filter of a node's log. Absent if lines are kept as they are. */
+  readonly openLogFilter?: ((node: NodeId) => LineFilter) | undefined;
+  /** Absent if the nodes write their traces directly. */
+  readonly traceFilter?: LineFilter | undefined;
   /** For nodes that cannot see the harness in /proc. They open their traces themselves. */
   readonly expose?: Machines['expose'] | undefined;
 }
 
 /**
- * Nodes write their traces directly to files, not through the harness: neither waits for the other, and a kill of the
- * harness loses nothing. Their logs pass a `LogPipe`. If the output may contain secrets, it goes to files without a name, and only filtered
- * copies are kept. So no secret stays on disk, whichever process is killed.
+ * Nodes write their traces directly to files, not through the harness: neither waits for the other, and a kill of the harness loses
+ * nothing. Their logs pass a `LogPipe`. Output that has a filter goes to files without a name, and only filtered copies are kept. So no
+ * secret stays on disk, whichever process is killed.
  */
 export function openNodeOutputs(options: NodeOutputsOptions): NodeOutputs {
-  const { runFolder, nodes, clock, filter, isEmpty = () => false } = options;
+  const { runFolder, nodes, clock, openLogFilter, traceFilter } = options;
+  const { scratch = join(runFolder, 'work'), traceFolder = join(runFolder, 'trace') } = options;
   const logLines = new Map(nodes.map((node) => [node, new LogLines(clock)]));
   const notWritten = (): Error | undefined => [...logLines.values()].find(({ failure }) => failure !== undefined)?.failure;
   const plain = (node: NodeId): NodeOutput => {
@@ -342,38 +374,30 @@ export function openNodeOutputs(options: NodeOutputsOptions): NodeOutputs {
     return {
       logFile,
       shownLogFile: logFile,
-      traceFile: join(runFolder, 'trace', `${node}.jsonl`),
+      traceFile: join(traceFolder, `${node}.jsonl`),
       ...defined({ lines: logLines.get(node) }),
     };
   };
-  if (filter === undefined) return { of: plain, close: notWritten };
+  if (openLogFilter === undefined) return { of: plain, close: notWritten };
 
   const files: UnnamedFile[] = [];
   const copies: FilteredCopy[] = [];
-  const hidden = (shown: string, name: string, expose?: Machines['expose']): string => {
-    const file = openUnnamedFile(options.scratch ?? join(runFolder, 'work'), name, expose);
+  const copyOf = (file: UnnamedFile, shown: string, filter: LineFilter): FilteredCopy => {
+    const copy = openFilteredCopy(file.path, shown, filter);
     files.push(file);
-    copies.push(openFilteredCopy(file.path, shown, filter));
-    return file.path;
+    copies.push(copy);
+    return copy;
   };
-  const outputs = new Map(
-    nodes.map((node): [NodeId, NodeOutput] => {
-      const { logFile, traceFile, ...shown } = plain(node);
-      if (!isEmpty())
-        return [node, { ...shown, logFile: hidden(logFile, `${node}.log`), traceFile: hidden(traceFile, `${node}.jsonl`, options.expose) }];
-      // A launch command may still bring a secret. By then it has been given the path of the trace, so only the log can be filtered.
-      let hiddenLog: string | undefined;
-      const output = {
-        ...shown,
-        traceFile,
-        get logFile(): string {
-          if (!isEmpty() && existsSync(descriptors)) hiddenLog ??= hidden(logFile, `${node}.log`);
-          return hiddenLog ?? logFile;
-        },
-      };
-      return [node, output];
-    }),
-  );
+  const outputs = new Map<NodeId, NodeOutput>();
+  for (const [node, lines] of logLines) {
+    const shown = plain(node);
+    const log = openUnfilteredLog(scratch, `${node}.log`);
+    const copy = copyOf(log, shown.logFile, openLogFilter(node));
+    lines.appended = () => attempt(() => copy.advance());
+    const trace = traceFilter && openUnnamedFile(scratch, `${node}.jsonl`, options.expose);
+    if (trace !== undefined && traceFilter !== undefined) copyOf(trace, shown.traceFile, traceFilter);
+    outputs.set(node, { ...shown, logFile: log.path, traceFile: trace?.path ?? shown.traceFile });
+  }
   let failure: Error | undefined;
   let timer: Timer = clock.timer(COPY_EVERY_MS, copyOn);
 

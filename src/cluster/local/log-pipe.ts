@@ -56,6 +56,7 @@ export function openLogPipe({ folder, name, user, log, lines }: LogPipeOptions):
     } catch (error) {
       lines.failure ??= toError(error);
     }
+    lines.appended?.();
     return true;
   };
   // With `onread`, the socket keeps no bytes of its own, so `drain` cannot overtake any.
@@ -100,6 +101,8 @@ function readWaiting(fd: number, buffer: Buffer): number {
 export class LogLines {
   /** Set if a part of the output could not be appended to the log. */
   failure: Error | undefined;
+  /** Called after a pipe has appended to the log. */
+  appended: (() => void) | undefined;
   readonly #clock: Pick<Clock, 'now'>;
   /** The lines after `lineCount` were written from `atMs` on. */
   readonly #marks: { readonly lineCount: number; readonly atMs: Ms }[] = [];

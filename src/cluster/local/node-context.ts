@@ -20,7 +20,7 @@ import type { LateStart, NodeDeath, StartOptions } from '../cluster.ts';
 import type { AssertionFiles } from './assertion-files.ts';
 import type { BootIds } from './boot-ids.ts';
 import type { Guard } from './guard.ts';
-import type { NodeOutput } from './log-file.ts';
+import type { LineFilter, NodeOutput } from './log-file.ts';
 import type { Machines } from './machines.ts';
 import type { NodeClocks } from './node-clocks.ts';
 import type { NodeUser } from './node-user.ts';
@@ -101,9 +101,13 @@ export interface NodeContext {
 /** Secret variables for the nodes. They must not be readable in any file of the run. */
 export interface NodeSecrets {
   readonly environment: Readonly<Record<string, string>>;
-  /** Masks secrets in a line of a log or a trace. */
-  readonly filter: (line: string) => string;
-  /** Whether no secret is known so far: a launch command may bring the first one. Default: false. */
+  /** Masks secrets in whole lines of a log, and keeps the number of lines. */
+  readonly filter: (text: string) => string;
+  /** Returns the filter for all lines of a node's stored log. Default: `filter`. */
+  readonly openLogFilter?: (node: NodeId) => LineFilter;
+  /** Masks only the secrets that the run was given, because checkers need the rest. Default: `filter`. */
+  readonly traceFilter?: LineFilter;
+  /** Whether the run was given no secret so far: a launch command may bring the first one. Default: false. */
   readonly isEmpty?: () => boolean;
   /** Called with the variables of a command that the system runs for a node, before the command starts. */
   readonly learn?: (environment: Readonly<Record<string, string>>) => void;

@@ -16,6 +16,7 @@ import {
 let folder = '';
 let clock: LocalClock;
 const filter = (line: string) => line.replaceAll('s3cr3t', '***');
+const filters = { openLogFilter: () => filter, traceFilter: filter };
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'faultline outputs '));
@@ -41,7 +42,7 @@ describe('the output of nodes', () => {
   });
 
   it('goes to files without a name if there are secrets, and is filtered and copied while it grows', async () => {
-    const outputs = openNodeOutputs({ runFolder: folder, nodes: ['n1'], clock, filter });
+    const outputs = openNodeOutputs({ runFolder: folder, nodes: ['n1'], clock, ...filters });
     const { logFile, shownLogFile, traceFile } = outputs.of('n1');
     appendFileSync(logFile, 'my token is s3cr3t\nand s3c');
     expect(readdirSync(join(folder, 'work'))).toEqual([]);
@@ -57,7 +58,7 @@ describe('the output of nodes', () => {
   });
 
   it('is reported if it cannot be copied', () => {
-    const outputs = openNodeOutputs({ runFolder: folder, nodes: ['n1', 'n2'], clock, filter });
+    const outputs = openNodeOutputs({ runFolder: folder, nodes: ['n1', 'n2'], clock, ...filters });
     writeFileSync(join(folder, 'trace'), 'a file where a folder must be');
     appendFileSync(outputs.of('n1').traceFile, '{}\n');
     appendFileSync(outputs.of('n2').logFile, 'said\n');

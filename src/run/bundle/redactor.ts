@@ -1,6 +1,24 @@
 /** Removes secrets and the sender's paths from what goes into a bundle, and notes what the receiver must put in their place. */
-import { type CallStories, defined, isJsonObject, type Json, type Plan, parseJson, type RunVerdict } from '../../core/index.ts';
-import { BundleSecrets, type DescriptionFile, optionName, type RecordSecrets, type Shape, verdictShape } from '../../secrets/index.ts';
+import {
+  type CallStories,
+  defined,
+  isJsonObject,
+  type Json,
+  type NodeId,
+  type Plan,
+  parseJson,
+  type RunVerdict,
+} from '../../core/index.ts';
+import {
+  BundleSecrets,
+  BundleStories,
+  type DescriptionFile,
+  lineShape,
+  optionName,
+  type Secrets,
+  type Shape,
+  verdictShape,
+} from '../../secrets/index.ts';
 import { portablePlan, workingFolderMark } from '../../suite/index.ts';
 import { declarationsOf } from '../record/declarations.ts';
 import { inputWithoutPaths, recordWithoutPaths } from './local-paths.ts';
@@ -12,7 +30,8 @@ export class Redactor {
   /** The places in the bundle that the plan names, or to which a path was changed. */
   readonly neededPaths: Set<string> = new Set();
   readonly #secrets: BundleSecrets;
-  readonly #record: RecordSecrets;
+  readonly #record: Secrets;
+  readonly #stories: BundleStories;
   readonly #withoutPaths: (text: string) => string;
 
   /** `files` are searched for secrets, and `secretValues` are further ones. */
@@ -21,11 +40,12 @@ export class Redactor {
     // A later setting may show that an earlier one holds a secret.
     this.plan = this.#redactPlan(this.#redactPlan(portablePlan(plan)));
     this.#record = this.#secrets.forRecord(declarationsOf(this.plan));
+    this.#stories = new BundleStories(this.#record);
     this.#withoutPaths = recordWithoutPaths(runFolders);
   }
 
   get leftOutBodyCount(): number {
-    return this.#record.leftOutCount;
+    return this.#stories.leftOutCount;
   }
 
   /** `top`: the path from the description to the bundle's folder. */
@@ -37,18 +57,24 @@ export class Redactor {
   /** A line of JSON stays JSON, and keeps its spelling if it has nothing to hide. */
   line(text: string, shape: Shape | 'history'): string {
     const value = text.startsWith('{') ? parseJson(text) : undefined;
-    if (value === undefined) return this.#record.text(this.#withoutPaths(text));
+    if (value === undefined) return this.#record.mask(this.#withoutPaths(text));
     const local = text.includes('/') ? mapTexts(value, this.#withoutPaths) : value;
-    const redacted = JSON.stringify(shape === 'history' ? this.#record.event(local) : this.#record.value(local, shape));
+    const redacted = JSON.stringify(shape === 'history' ? this.#record.maskEvent(local) : this.#record.maskValue(local, shape));
     return redacted === text || redacted === JSON.stringify(value) ? text : redacted;
   }
 
+  /** A whole log is masked as the run masks it, because an earlier release has not. */
+  openLog(node: NodeId): (text: string, number: number) => string {
+    const filter = this.#record.openLogFilter(node);
+    return (text, number) => this.line(filter(text, number), lineShape);
+  }
+
   verdict(verdict: RunVerdict): RunVerdict {
-    return this.#record.value(mapTexts(verdict, this.#withoutPaths), verdictShape);
+    return this.#record.maskValue(mapTexts(verdict, this.#withoutPaths), verdictShape);
   }
 
   stories(calls: CallStories): CallStories {
-    return this.#record.stories(mapTexts(calls, this.#withoutPaths));
+    return this.#stories.stories(mapTexts(calls, this.#withoutPaths));
   }
 
   /** The names of invariants are syntax: they must match those of the description. */

@@ -9,7 +9,7 @@ import { badInput, composeVariableNames, defined, messageOf, type Plan, type Run
 import { leadingFinding } from '../../findings/index.ts';
 import { type BundleVersions, renderIssue } from '../../report/index.ts';
 import { isSecretName, lineShape, logTimeShape, noteShape, observationShape, REDACTED, type Shape } from '../../secrets/index.ts';
-import { openRun, type RunReader, readLines, runFiles } from '../../store/index.ts';
+import { openRun, type RunReader, readLines, requireHistory, runFiles, storedPath } from '../../store/index.ts';
 import { parsePlan, readInputFile } from '../../suite/index.ts';
 import { rebuildReport } from '../recheck-run.ts';
 import { nextStepsOf } from '../record/next-steps.ts';
@@ -36,6 +36,7 @@ export function writeBundle(dir: string, target: string, warn: (warning: string)
   const recorded = reader.verdict();
   if (recorded === undefined)
     throw badInput('run-unfinished', 'Expected a finished run for a bundle, got one without a verdict.', { file: dir });
+  requireHistory(dir);
   const description = readDescription(reader.plan, recorded, warn);
   const named = description === undefined ? [] : filesNamedBy(description);
   const files = description === undefined ? [] : [description, ...named];
@@ -107,10 +108,11 @@ function pathInBundle(path: string, description: ProjectFile): string {
 /** The nodes' data and earlier exports are left out. */
 function copyRecord(reader: RunReader, target: string, redactor: Redactor): void {
   const copy = (path: string): boolean =>
-    copyLines(join(reader.dir, path), join(target, path), (line) => redactor.line(line, shapes[path] ?? lineShape));
-  for (const name of readdirSync(reader.dir).filter((each) => each.endsWith('.jsonl'))) copy(name);
+    copyLines(storedPath(reader.dir, path), join(target, path), (line) => redactor.line(line, shapes[path] ?? lineShape));
+  const names = readdirSync(reader.dir).filter((each) => each.endsWith('.jsonl'));
+  for (const name of new Set([runFiles.history, ...names])) copy(name);
   for (const node of reader.traces().keys()) copy(join(runFiles.trace, `${node}.jsonl`));
-  for (const { path } of reader.logs()) copy(join(runFiles.logs, basename(path)));
+  for (const { node, path } of reader.logs()) copyLines(path, join(target, runFiles.logs, basename(path)), redactor.openLog(node));
   const calls = reader.calls();
   if (calls !== undefined) write(join(target, runFiles.calls), jsonText(redactor.stories(calls)));
   if (!existsSync(join(reader.dir, runFiles.events))) return;
@@ -120,12 +122,12 @@ function copyRecord(reader: RunReader, target: string, redactor: Redactor): void
 }
 
 /** Returns whether a line was changed. */
-function copyLines(from: string, to: string, redact: (line: string) => string): boolean {
+function copyLines(from: string, to: string, redact: (line: string, number: number) => string): boolean {
   write(to, '');
   let isChanged = false;
   let chunk = '';
-  for (const { text, complete } of readLines(from)) {
-    const line = redact(text);
+  for (const { number, text, complete } of readLines(from)) {
+    const line = redact(text, number);
     if (line !== text) isChanged = true;
     chunk += complete ? `${line}\n` : line;
     if (chunk.length < WRITE_CHARS) continue;

@@ -63,6 +63,7 @@ export class LogCheck {
   readonly #scanners = new Map<NodeId, ErrorScanner>();
   readonly #matched = new Map<string, Message>();
   readonly #others = new Map<string, Message>();
+  readonly #ofOriginals = new Map<string, { readonly pattern: RegExp | undefined; readonly isSnapshot: boolean }>();
 
   constructor(
     patternsOf: (node: NodeId) => readonly RegExp[] | undefined,
@@ -94,6 +95,14 @@ export class LogCheck {
     this.#scan(node, line, undefined, () => atMs);
   }
 
+  /** The original of the next simulated line, or of the stored line with this number. A pattern may match the part that is masked. */
+  masked(node: NodeId, number: number | undefined, original: string): void {
+    const text = withoutColors(original.slice(0, SEARCHED_CHARS_MAX)).trimEnd();
+    const pattern = this.#patternsOf(node).find((each) => each.test(text));
+    const isSnapshot = this.#isSnapshotLine(node, original);
+    if (pattern !== undefined || isSnapshot) this.#ofOriginals.set(`${node} ${number}`, { pattern, isSnapshot });
+  }
+
   /** Findings for the check of crashes, and sentences for the verdict's note. */
   conclude(run: LoggedRun): { readonly findings: Finding[]; readonly remarks: string[] } {
     const isNew = ({ node, text, count }: Message): boolean =>
@@ -121,8 +130,10 @@ export class LogCheck {
 
   #scan(node: NodeId, whole: string, number: number | undefined, timeOf: (line: number) => Ms | undefined): void {
     const text = withoutColors(whole.slice(0, SEARCHED_CHARS_MAX)).trimEnd();
-    if (this.#isSnapshotLine(node, whole)) this.#noteSnapshotLine(node, timeOf(number ?? 0));
-    const pattern = this.#patternsOf(node).find((each) => each.test(text));
+    const original = this.#ofOriginals.get(`${node} ${number}`);
+    if (original !== undefined) this.#ofOriginals.delete(`${node} ${number}`);
+    if (original?.isSnapshot ?? this.#isSnapshotLine(node, whole)) this.#noteSnapshotLine(node, timeOf(number ?? 0));
+    const pattern = original?.pattern ?? this.#patternsOf(node).find((each) => each.test(text));
     const error = getOrInsert(this.#scanners, node, () => new ErrorScanner()).next(pattern === undefined ? text : '');
     const found = pattern === undefined ? error : { text, isFatal: true, linesBack: 0 };
     if (found === undefined) return;

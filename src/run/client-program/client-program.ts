@@ -152,7 +152,7 @@ export class ClientProgram {
       command: { ...command, cwd: clientWorkingFolder(plan), env: { ...command.env, ...environment, [RUN_VARIABLE]: ofRun } },
       runId,
       runFolder,
-      filter: (line) => secrets.maskLine(line),
+      secrets: secrets.forNodes({}),
       received: (chunk) => this.#receive(chunk),
       outputEnded: () => this.#failAfter(EXIT_WAIT_MS, 'closed its standard output'),
       exited: (how) => this.#fail(describeExit(how), 'It must run until its standard input ends, also after an error of its driver.'),

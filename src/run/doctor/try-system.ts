@@ -30,13 +30,13 @@ import {
   type ServiceClient,
   worldNamed,
 } from '../../core/index.ts';
-import { Secrets, type ShapeOf } from '../../secrets/index.ts';
+import type { ShapeOf } from '../../secrets/index.ts';
 import { mapServices, mistakeIn } from '../../system/resolve.ts';
 import { attach } from '../attached-run.ts';
 import { ClientProgram } from '../client-program/client-program.ts';
 import { RunSystem } from '../phases/run-system.ts';
 import type { Expansion } from '../plan/expand.ts';
-import { declarationsOf } from '../record/declarations.ts';
+import { secretsOf } from '../record/declarations.ts';
 import { NodeReports } from './node-reports.ts';
 import { Stopped, Trial } from './trial.ts';
 import type { TriedStep } from './tried-step.ts';
@@ -69,7 +69,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
   const state: { cluster?: RealCluster; target?: AttachedCluster; mistake?: FaultlineError | undefined } = {};
-  const secrets = new Secrets({}, declarationsOf(plan, expansion.system));
+  const secrets = secretsOf(plan, expansion.system);
   let works = true;
   let lastAdvice = '';
   const report = (step: TriedStep): void => {

@@ -4,7 +4,7 @@ import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { formatCount, type LimitsPlan, type Ms, orUndefined, type Plan } from '../../core/index.ts';
-import { runFiles } from '../../store/index.ts';
+import { runFiles, storedPath } from '../../store/index.ts';
 
 const MIB = 2 ** 20;
 /** The machine's own limits apply only to a load of this length. A short run needs little, so it also fits a machine that is nearly full. */
@@ -61,12 +61,13 @@ function findFullMemory({ residentBytes, machineBytes, heapBytes, heapLimitBytes
 export function measureUsage(dir: string): Usage {
   const heap = getHeapStatistics();
   const disk = orUndefined(() => statfsSync(dir));
+  const folders = [dir, join(dir, runFiles.unmasked), storedPath(dir, runFiles.trace), join(dir, runFiles.logs)];
   return {
     residentBytes: process.memoryUsage.rss(),
     machineBytes: Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY),
     heapBytes: heap.used_heap_size,
     heapLimitBytes: heap.heap_size_limit,
-    folderBytes: bytesOfFiles(dir) + bytesOfFiles(join(dir, runFiles.trace)) + bytesOfFiles(join(dir, runFiles.logs)),
+    folderBytes: folders.reduce((sum, folder) => sum + bytesOfFiles(folder), 0),
     // A file system that does not know its size reports no blocks at all.
     freeDiskBytes: disk === undefined || disk.blocks === 0 ? Number.POSITIVE_INFINITY : disk.bavail * disk.bsize,
   };

@@ -52,6 +52,7 @@ import { isDurabilityAssumed } from '../plan/scenarios.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { LoadWatch, type LoadWatchOptions } from './load-watch.ts';
 import { logTimesOf } from './log-times.ts';
+import { areTracesMasked } from './masked-run.ts';
 import { type AskGate, buildVerdict, summarize } from './verdict.ts';
 import { buildReport } from './write-report.ts';
 
@@ -75,7 +76,7 @@ interface RunRecordOptions {
   /** The folder whose disk holds the older part of a long history. Default: that of `writer`. Without either, it stays in memory. */
   readonly spillDir?: string;
   /** Masked in everything that is stored or shown. Checkers get the original values: masking would make different values equal. */
-  readonly secrets?: Secrets;
+  readonly secrets: Secrets;
   /** Called once, if a file cannot be written. After that, nothing more is written. */
   readonly writeFailed?: (error: Error) => void;
 }
@@ -152,7 +153,11 @@ export class RunRecord {
   }
 
   event(event: HistoryEvent): void {
-    this.write((writer) => writer.history(this.#options.secrets?.maskEvent(event) ?? event));
+    this.write((writer) => {
+      const { stored, isUnmasked } = this.#options.secrets.eventToStore(event);
+      if (isUnmasked) writer.withholdHistory();
+      writer.history(stored);
+    });
     this.history.push(event);
     this.counts.history(event);
     this.#checkers.history(event);
@@ -302,12 +307,13 @@ export class RunRecord {
     if (writer === undefined || (isBrief && verdict.outcome === 'pass')) return verdict;
     try {
       if (plan.aims !== undefined) writer.plan(verdict.outcome === 'violation' ? asConfirmed(plan, plan.aims) : plan);
+      writer.releaseTraces(() => areTracesMasked(writer.traceFolder, secrets));
       writer.verdict(verdict);
       const reader = openRun(writer.dir, () => plan);
       if (logTimeOf !== undefined) writer.logTimes(logTimesOf(reader, logTimeOf));
       const explained = this.#withCalls(verdict, reader, logTimeOf);
-      const history = secrets === undefined || secrets.isEmpty ? this.history : reader.history();
-      writer.report(buildReport({ plan, verdict: explained, history, reader }));
+      const history = secrets.isEmpty ? this.history : reader.history();
+      writer.report(buildReport({ plan, verdict: explained, history, reader, secrets }));
       return this.#withoutUnwantedTraces(explained);
     } catch (error) {
       const unreported: RunVerdict = { ...verdictWith(outcome.broken ?? toError(error)), noReport: true };
@@ -372,7 +378,7 @@ export class RunRecord {
   }
 
   #masked<T>(value: T, shape: Shape): T {
-    return this.#options.secrets?.maskValue(value, shape) ?? value;
+    return this.#options.secrets.maskValue(value, shape);
   }
 
   /** A failure breaks the run instead of being thrown, because a simulated node that caused the write would seem to have crashed. */

@@ -27,10 +27,13 @@ import {
   stepsOfFindings,
   tellFindings,
 } from '../../report/index.ts';
+import { type Secrets, verdictShape } from '../../secrets/index.ts';
 import { openRun, type RunReader } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { describeBugs, liesOf, observationsOf, readOnlyOperations, recordedEpochName, tracedOf, workloadNamed } from '../plan/systems.ts';
+import { secretsOf } from './declarations.ts';
 import { storedLogLines } from './log-times.ts';
+import { mapped, maskedRun } from './masked-run.ts';
 
 /** The report shows the end of each node's log, at most this much of it. */
 const LOG_TAIL_BYTES = 64 * 1024;
@@ -41,6 +44,8 @@ interface ReportInput {
   readonly history: Iterable<HistoryEvent>;
   /** Reads everything else from the run's folder. */
   readonly reader: RunReader;
+  /** Default: those that the stored run gives away. */
+  readonly secrets?: Secrets;
 }
 
 /** Builds the page of a run from the contents of its folder. */
@@ -62,7 +67,7 @@ export function stepsOf(run: RunVerdict): Steps {
 export function withStoriesOfRun(run: RunSummary): RunSummary {
   const { dir, stories, outcome } = run;
   if (dir === undefined || stories !== undefined || outcome !== 'violation') return run;
-  const verdict = orUndefined(() => openRun(dir, parsePlan).verdict());
+  const verdict = orUndefined(() => maskedRun(openRun(dir, parsePlan)).verdict());
   const told = verdict === undefined ? [] : tellFindings(verdict, stepsOf({ ...verdict, dir }));
   return told.length === 0 ? run : { ...run, stories: told };
 }
@@ -86,12 +91,13 @@ function hasSteps({ results }: RunVerdict): boolean {
   );
 }
 
-function readReportSource({ plan, verdict, history, reader }: ReportInput): ReportSource {
-  const tails = reader.logs().map(({ node, path }) => ({ node, ...lastLines(path) }));
+function readReportSource({ plan, verdict, history, reader: stored, secrets = secretsOf(plan) }: ReportInput): ReportSource {
+  const reader = maskedRun(stored, secrets);
+  const tails = reader.logs().map(({ node, path }) => ({ node, ...lastLines(path, secrets) }));
   return {
     plan,
-    verdict,
-    history,
+    verdict: secrets.maskValue(verdict, verdictShape),
+    history: mapped(history, (event) => secrets.maskEvent(event)),
     notes: reader.notes(),
     calls: reader.calls(),
     trace: reader.traceTexts(),
@@ -100,7 +106,7 @@ function readReportSource({ plan, verdict, history, reader }: ReportInput): Repo
     epochName: recordedEpochName(plan),
     lies: liesOf(plan),
     bugs: describeBugs(plan),
-    logLines: storedLogLines(reader),
+    logLines: mapped(storedLogLines(reader), (line) => ({ ...line, text: secrets.maskLine(line.text) })),
     logTails: Object.fromEntries(tails.map(({ node, lines }) => [node, lines])),
     cutLogs: tails.filter(({ isCut }) => isCut).map(({ node }) => node),
   };
@@ -115,7 +121,7 @@ function* filterTraceEvents(trace: Iterable<TraceItem>): Generator<TraceEvent> {
   for (const item of trace) if (item.kind === 'event') yield item.event;
 }
 
-function lastLines(path: string): { readonly lines: string[]; readonly isCut: boolean } {
+function lastLines(path: string, secrets: Secrets): { readonly lines: string[]; readonly isCut: boolean } {
   const size = statSync(path).size;
   const bytes = Buffer.alloc(Math.min(size, LOG_TAIL_BYTES));
   const fd = openSync(path, 'r');
@@ -124,8 +130,8 @@ function lastLines(path: string): { readonly lines: string[]; readonly isCut: bo
   } finally {
     closeSync(fd);
   }
-  const lines = bytes
-    .toString('utf8')
+  const lines = secrets
+    .maskLog(bytes.toString('utf8'))
     .split('\n')
     .filter((line) => line !== '');
   return { lines, isCut: size > bytes.length };
@@ -140,7 +146,7 @@ export interface ExportRequest {
 
 /** Exports a recorded run in another tool's format, piece by piece. No checker runs: the recorded data is enough. */
 export function* exportRun({ dir, format, window, warn }: ExportRequest): Generator<string> {
-  const reader = openRun(dir, parsePlan);
+  const reader = maskedRun(openRun(dir, parsePlan));
   const events = reader.events();
   const source: ExportSource = {
     plan: reader.plan,

@@ -18,6 +18,26 @@ export const secretNames: fc.Arbitrary<string> = fc
   .tuple(fc.constantFrom(...words), fc.constantFrom(...styles))
   .map(([parts, style]) => style(parts));
 
+/** Each gives a secret away without a name. */
+export const formsToWrite: readonly ((value: string) => string)[] = [
+  (value) => `cannot connect to postgres://app:${value}@db:5432/shop`,
+  (value) => `dial app:${value}@tcp(db:3306)/shop`,
+  (value) => `GET /maps?key=${value}&zoom=3`,
+  (value) => `https://${value}@errors.test/1`,
+  (value) => `curl -u admin:${value} http://db/`,
+  (value) => `sent Bearer ${value}`,
+  (value) => `got eyJhbGci.eyJzdWIi.${value}`,
+  (value) => `create user app identified by '${value}'`,
+  (value) => `requirepass ${value}`,
+  (value) => `\u001b[36mpassword\u001b[0m=${value}`,
+  (value) =>
+    `-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\n${value.repeat(8)}\n${value.repeat(4)}\n-----END RSA PRIVATE KEY-----`,
+  (value) =>
+    ['-----BEGIN PRIVATE KEY-----', value.repeat(8), '-----END PRIVATE KEY-----'].map((line) => `12:00:01 info ${line}`).join('\n'),
+  (value) => `password: |\n  ${value}`,
+  (value) => JSON.stringify({ name: 'password', value }, null, 2),
+];
+
 export const waysToWrite: readonly ((name: string, value: string) => string)[] = [
   (name, value) => `${name}: ${value}`,
   (name, value) => `a=1&${name}=${value}&b=2`,

@@ -1,5 +1,5 @@
 import { closeSync, readdirSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import {
   type Finding,
@@ -12,7 +12,7 @@ import {
   type TraceItem,
   TraceLines,
 } from '../../core/index.ts';
-import { parseObservation, runFiles } from '../../store/index.ts';
+import { parseObservation, runFiles, storedPath } from '../../store/index.ts';
 import { readFacts, readJson } from '../runs/read-run.ts';
 import { openInside } from '../runs/run-files.ts';
 import type { ListedRun } from '../runs/run-index.ts';
@@ -122,7 +122,7 @@ export class LiveRun {
 
   #findTraces(): void {
     const { root, run } = this.#options;
-    for (const name of tracesIn(join(run.dir, runFiles.trace))) {
+    for (const name of tracesIn(storedPath(run.dir, runFiles.trace))) {
       if (this.#traces.has(name) || this.#traces.size >= TRACES_MAX) continue;
       const file = new FollowedFile(root, run.dir, `${runFiles.trace}/${name}`);
       this.#traces.set(name, { file, lines: new TraceLines(name.slice(0, -ENDING.length)) });
@@ -168,7 +168,7 @@ class FollowedFile {
   #closed = false;
 
   constructor(root: string, dir: string, path: string) {
-    this.#open = () => openInside(root, dir, path);
+    this.#open = () => openInside(root, dir, relative(dir, storedPath(dir, path)));
   }
 
   /** The next bytes, or undefined if there are none at the moment. They are valid until the next read of any file. */

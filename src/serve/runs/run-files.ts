@@ -22,8 +22,8 @@ export interface RunFiles {
 }
 
 /**
- * The regular files of a run, sorted by path. Links and special files are ignored, and so is `work`, which contains the disks of running
- * nodes. Files with a second name (a hard link) are not served: another user who can write to this folder could have linked a private file
+ * The regular files of a run, sorted by path. Links and special files are ignored, and so are `work`, which contains the disks of running
+ * nodes, and `unmasked`. Files with a second name (a hard link) are not served: another user who can write to this folder could have linked a private file
  * of the user who runs the server. Faultline creates no hard links, except for power cuts, in `work`.
  */
 export function listRunFiles(dir: string): RunFiles {
@@ -64,7 +64,8 @@ function gather(dir: string, inside: string, depth: number, gathered: Gathered):
   let omitted = false;
   for (const entry of orUndefined(() => readdirSync(join(dir, inside), { withFileTypes: true })) ?? []) {
     const path = inside === '' ? entry.name : `${inside}/${entry.name}`;
-    if (entry.isDirectory() && path !== runFiles.work) omitted = depth >= DEPTH_MAX || gather(dir, path, depth + 1, gathered) || omitted;
+    if (entry.isDirectory() && path !== runFiles.work && path !== runFiles.unmasked)
+      omitted = depth >= DEPTH_MAX || gather(dir, path, depth + 1, gathered) || omitted;
     if (!entry.isFile()) continue;
     const stat = orUndefined(() => lstatSync(join(dir, path)));
     if (stat?.isFile() !== true) continue;

@@ -125,7 +125,7 @@ setInterval(() => {
     await until('three nodes', () => processesOf(cwd).length === 3);
     await until('a filtered log and trace of each', () =>
       ['n1', 'n2', 'n3'].every(
-        (node) => has(join(latestRun(cwd), 'logs', `${node}.log`)) && has(join(latestRun(cwd), 'trace', `${node}.jsonl`)),
+        (node) => has(join(latestRun(cwd), 'logs', `${node}.log`)) && has(join(latestRun(cwd), 'unmasked', 'trace', `${node}.jsonl`)),
       ),
     );
     return { harness: child.pid ?? 0, ended, cwd };

@@ -38,6 +38,11 @@ describe.skipIf(!hasProgram('actionlint'))('actionlint accepts', () => {
   });
 });
 
+it.each(['action.yml', 'docs/guides/ci.md', 'src/cli/commands/init/templates/workflow.yml'])('%s uploads nothing unmasked', (file) => {
+  const text = readFileSync(join(repository, file), 'utf8');
+  for (const folder of ['work', 'zeroed', 'unmasked']) expect(text).toMatch(new RegExp(`^ +!.*/\\*/\\*\\*/${folder}$`, 'm'));
+});
+
 function expectValid(workflow: string): void {
   const { status, stdout, stderr } = spawnSync('actionlint', ['-'], { input: workflow, encoding: 'utf8' });
   expect([status, stdout], stderr).toEqual([0, '']);

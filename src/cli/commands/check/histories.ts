@@ -32,6 +32,7 @@ import {
   parseFieldMap,
 } from '../../../registry/index.ts';
 import { collectHistory, findingLines, levelLines, renderHistories, summaryLines } from '../../../report/index.ts';
+import { Secrets } from '../../../run/index.ts';
 import { parseDuration } from '../../../suite/index.ts';
 import { openedSystem } from '../../options/system-option.ts';
 import { escapeForLog } from '../../output/job-log.ts';
@@ -84,7 +85,7 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
       for (const warning of checked.warnings) warn(file, warning);
       if (checked.operations === 0 && checked.isCutShort !== true)
         warn(file, 'no client invokes an operation in it, so there was nothing to check');
-      histories.push({ file, checked, excerpt: excerpts.at(-1) });
+      histories.push({ file, ...new Secrets({}).maskValue({ checked, excerpt: excerpts.at(-1) }) });
     } catch (error) {
       // An error without a place is about an option, and so about all files.
       if (!(error instanceof FaultlineError) || error.place === undefined || paths.length === 1) throw error;

@@ -16,7 +16,7 @@ import {
 import { describeFinding, findingsInOrder } from '../../../findings/index.ts';
 import { checkers } from '../../../registry/index.ts';
 import { describeRules, plural, readable } from '../../../report/index.ts';
-import { AssertionCheck, chooseCheckers, requireDeclarations, withRules } from '../../../run/index.ts';
+import { AssertionCheck, chooseCheckers, requireDeclarations, resultsShape, Secrets, withRules } from '../../../run/index.ts';
 import { emit, type Reporter } from '../../output/reporters.ts';
 import { parseMemorySize } from './histories.ts';
 import { openTraceFile, type TraceFile, type TraceLine } from './trace-files.ts';
@@ -51,10 +51,10 @@ export function checkTraces(paths: readonly string[], flags: TraceFlags, reporte
       session.trace?.({ kind: 'event', event });
       assertions.trace({ kind: 'event', event });
     }
-  const results: Record<string, CheckerResult> = {
-    [name]: withRules(session.finish(), rules),
-    ...defined({ assertions: assertions.result() }),
-  };
+  const results: Record<string, CheckerResult> = new Secrets({}).maskValue(
+    { [name]: withRules(session.finish(), rules), ...defined({ assertions: assertions.result() }) },
+    resultsShape,
+  );
   const outcome = decideRunOutcome(Object.values(results));
   const exitCode = exitCodes[outcome];
   const findings = findingsInOrder(results).map(({ finding }) => finding);

@@ -19,7 +19,7 @@ import {
 } from '../../../core/index.ts';
 import { strongestLevels } from '../../../registry/index.ts';
 import { quote, readable } from '../../../report/index.ts';
-import { expandEntry, openSystems, type SystemRef, systemOf } from '../../../run/index.ts';
+import { expandEntry, maskedRun, openSystems, type SystemRef, systemOf } from '../../../run/index.ts';
 import { openRun, pointLatest } from '../../../store/index.ts';
 import { maxRepeat, parsePlan, type SuiteEntry } from '../../../suite/index.ts';
 import { enterWorld } from '../../enter-world.ts';
@@ -227,7 +227,7 @@ function formatRepeatCommand({ word }: Subject, { given, args, flags }: Invocati
 /** Also points `latest` in the folder of the plan at the run. */
 function addFiles(test: TestCommand, { dir }: RunSummary): void {
   if (dir === undefined) return;
-  const reader = openRun(dir, parsePlan);
+  const reader = maskedRun(openRun(dir, parsePlan));
   const verdict = reader.verdict();
   if (verdict !== undefined) test.recorded?.({ dir: reader.dir, plan: reader.plan, verdict, history: () => reader.history() });
   pointLatest(dirname(reader.dir), reader.dir);

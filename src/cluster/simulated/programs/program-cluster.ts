@@ -58,6 +58,8 @@ export interface ProgramClusterOptions {
   readonly onEvent?: (line: string) => void;
   /** Called with the command of each boot. */
   readonly launched?: ProgramNodeOptions['launched'];
+  /** Masks secrets in what is quoted of the nodes' standard streams. */
+  readonly filter?: ((line: string) => string) | undefined;
   /** Called with each line of a node's output, and its virtual time. */
   readonly onLog?: (node: NodeId, atMs: number, line: string) => void;
 }
@@ -95,6 +97,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
         table,
         state: this.#state,
         isTraced: isTraced(system),
+        filter: options.filter,
         trace(event) {
           for (const observer of observers) observer.trace?.({ kind: 'event', event });
         },

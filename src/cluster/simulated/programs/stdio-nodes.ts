@@ -14,6 +14,7 @@ interface SimulatedRouterOptions {
   readonly table: LinkTable;
   readonly state: RunState;
   readonly isTraced: boolean;
+  readonly filter: ((line: string) => string) | undefined;
   trace(event: TraceEvent): void;
   failed(error: Error): void;
 }

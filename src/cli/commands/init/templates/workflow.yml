@@ -43,8 +43,14 @@ jobs:
         with:
           name: faultline-results
           # `latest` links to the last run, which would be uploaded twice.
-          # One name that NTFS forbids, as in the data of a node, would fail the upload.
+          # One name that NTFS forbids would fail the upload.
+          # The nodes' data, and a history or trace that holds a secret, are not masked.
           path: |
             results
             !results/latest
+            !results/*/**/work
+            !results/*/**/zeroed
+            !results/*/**/unmasked
+            !results/*/**/data
+            !results/*/**/lines.txt
             !results/**/*[":<>|*?]*
