@@ -19,7 +19,7 @@ it('the history keeps a secret for the checkers, and nothing that quotes it does
     expect(outputs.at(-1), command).toMatchObject({ code: 0 });
   }
   const name = relative(cwd, realpathSync(latestRun(cwd)));
-  outputs.push(await runCli(cwd, 'replay', name), await runCli(cwd, 'shrink', name));
+  outputs.push(await runCli(cwd, 'replay', name), await runCli(cwd, 'shrink', name, '--budget', '3s'));
   expect(outputs.slice(-2)).toMatchObject([{ stdout: expect.stringContaining('identical') }, { code: 0 }]);
   expect(JSON.stringify(outputs).match(planted)).toBeNull();
 
@@ -28,7 +28,7 @@ it('the history keeps a secret for the checkers, and nothing that quotes it does
   const missing = { code: 254, stderr: expect.stringContaining('A history that holds a secret is in unmasked/') };
   for (const command of ['check', 'report']) expect(await runCli(cwd, command, join(artifact, name))).toMatchObject(missing);
   expect(await runCli(cwd, 'merge', join(artifact, 'results'))).toMatchObject({ code: 1 });
-  expect(await runCli(cwd, 'shrink', join(artifact, name))).toMatchObject({ code: 0 });
+  expect(await runCli(cwd, 'shrink', join(artifact, name), '--budget', '3s')).toMatchObject({ code: 0 });
 });
 
 it('nothing that is uploaded has a secret at the moment when the harness is killed', async () => {
@@ -47,10 +47,10 @@ it('nothing that is uploaded has a secret at the moment when the harness is kill
 it('traces with a secret are checked, and are neither quoted nor uploaded', async () => {
   const cwd = makeProject('');
   const event = { node: 'n1', boot: 1, seq: 1, at: 0, event: 'note', url: 'postgres://app:zq7plant1@db' };
-  // The node's own events follow this one in its trace.
+  // Each node's own events follow this one in its trace.
   const preload = `
     const file = process.argv[process.argv.indexOf('--trace') + 1];
-    if (file.endsWith('n1.jsonl')) require('node:fs').appendFileSync(file, ${JSON.stringify(`${JSON.stringify(event)}\n`)});`;
+    require('node:fs').appendFileSync(file, ${JSON.stringify(`${JSON.stringify(event)}\n`)});`;
   writeFileSync(join(cwd, 'preload.cjs'), preload);
   const env = `NODE_OPTIONS=--require "${join(cwd, 'preload.cjs')}"`;
   const ran = await runCli(cwd, 'run', '--nodes', '3', '--seed', '1', '--nemesis', 'none', '--time-limit', '500ms', '--env', env);
