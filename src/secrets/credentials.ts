@@ -177,7 +177,7 @@ function valuesAfter(search: Search, name: Span): Span[] {
 }
 
 /** Words for a secret that also end the first half of an error, as in `cannot renew the token: connection refused`. */
-const noun = /^[a-z] (?:token|pass|secret|credentials?|authorization|cookie|jwt|pin|salt)$/i;
+const noun = /^[a-z] (?:pass|secret)$|(?:token|key|credentials?|authorization|cookie|jwt|pin|salt)$/i;
 const plainWord = /^(?:[A-Z]?[a-z]{1,14}|[A-Z]{2,14})[:;.)]?$/;
 
 /** In a log, the words after `name: value` often explain a failure. Returns the beginning of `rest` that may be secret. */
@@ -185,9 +185,13 @@ function valueInSentence(text: string, { from, to }: Span, rest: string): string
   const name = text.slice(Math.max(0, from - 2), to);
   const [first = '', second] = rest.split(' ', 2);
   if (/^(?:Bearer|Basic|Token)$/.test(first)) return rest;
-  if (/^(?:true|false|yes|no)\W*$/i.test(first)) return '';
-  if (noun.test(name) && plainWord.test(first) && (second !== undefined || /token/i.test(name))) return '';
-  return looksGenerated(first) && !/cookie|authorization/i.test(name) ? first : rest;
+  if (/^(?:true|false|yes|no|expected)\W*$/i.test(first)) return '';
+  const isCredential = /cookie|authorization/i.test(name);
+  // A scheme like `Digest` is a plain word too.
+  const hasScheme = isCredential && second !== undefined && !plainWord.test(second);
+  const isSentence = second === undefined ? /^[a-z] token$/i.test(name) : noun.test(name) && !hasScheme;
+  if (isSentence && plainWord.test(first)) return '';
+  return looksGenerated(first) && !isCredential ? first : rest;
 }
 
 /** A plain key counts in a query string, and any key in a header of its own. */
@@ -203,8 +207,8 @@ const noSecret = /^(?:true|false|null|none|yes|no|on|off|undefined|\*\*\*|\$[A-Z
 /** The sources of a `capture`. */
 const source = /^\$(?:$|[.[])|^(?:header|cookie) +\S+(?: +decoded)?$/;
 const placeholder = /\$\{[^}]*\}?|\{[A-Za-z][\w.-]*(?:\}(?![A-Za-z\d])|$)/g;
-/** Advice quotes such parts of a description. */
-const template = /^(?:\$?\{[A-Za-z][A-Za-z_.-]*\}|\$\.[\w.]+)(?:$|[\s`'"])/;
+/** Advice quotes such parts of a description or a command. */
+const template = /^(?:\$?\{[A-Za-z][A-Za-z_.-]*\}|\$\.[\w.]+|VALUE|<[a-z]+>)(?:$|[\s`'"])/;
 /** What stands between two strings of code, as in `'token: ' + token + '.'`. */
 const betweenStrings = /^\s*[+,)].*[+,(:]\s*$/;
 

@@ -32,6 +32,9 @@ it.each([
   'too little happened for a pass: "order" was never acknowledged',
   "SyntaxError: Unexpected token '<' in JSON",
   'Access denied for user app (using password: YES)',
+  'expired session = 0x1000a3b2c0f0001',
+  'give --env TOKEN=VALUE',
+  'services.api.env.DB_PASSWORD: expected a string, got a list',
   'password authentication failed for user "app"',
   'connecting to http://n1:8001... and postgres://app@db:5432/shop',
   '\u001b[32msession opened\u001b[0m',
@@ -47,6 +50,7 @@ it.each([
 it.each([
   ['bad password: x7Kq92mZp0 was refused by db', 'bad password: REDACTED was refused by db'],
   ['with password: correct horse battery', 'with password: REDACTED'],
+  ['sent header authorization: Negotiate x7Kq92mZp0', 'sent header authorization: REDACTED'],
   ['Cookie: theme=x7Kq92mZp0; sid=abc', 'Cookie: REDACTED'],
   ['listed 1 row: (id 7, password "hunter2")', 'listed 1 row: (id 7, password "REDACTED")'],
   ['n1 answered "postgres://app:x7Kq92…', 'n1 answered "postgres://app:REDACTED…'],

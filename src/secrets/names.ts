@@ -84,7 +84,11 @@ export function looksGenerated(value: string): boolean {
   return value.split(/[^A-Za-z\d]+/).some((part) => part.length >= GENERATED_CHARS_MIN && !isReadable(part));
 }
 
+/** An id or an address, which programs print as a number of up to 64 bits. */
+const hexNumber = /^0x[\da-f]{1,16}$/i;
+
 function isReadable(part: string): boolean {
+  if (hexNumber.test(part)) return true;
   return part.length <= READABLE_CHARS_MAX && readablePart.test(part) && part.length >= splitNameWords(part).length * LETTERS_PER_WORD_MIN;
 }
 
