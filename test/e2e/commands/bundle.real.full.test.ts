@@ -19,7 +19,7 @@ describe.each(['simulated', 'local'])('the double charge of the shop in the %s w
     expect(await runBuilt(sender.path, 'run', 'suite.yaml', '--world', world)).toMatchObject({ code: 1 });
     const shrunk = await runBuilt(sender.path, 'shrink', 'results/latest', '--budget', '45s');
     expect(shrunk.stdout, shrunk.stderr).toMatch(/again +npx faultline \w+ results\//);
-    expect(contentOf(join(sender.path, 'results/latest')).includes(password)).toBe(true);
+    expect(contentOf(join(sender.path, 'results/latest')).includes(password)).toBe(false);
 
     expect(await exportBundle()).toMatchObject({ code: 0 });
     expect(contentOf(receiver.path).match(hidden)).toBeNull();
