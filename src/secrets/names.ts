@@ -9,8 +9,8 @@ import { unescape as percentDecoded } from 'node:querystring';
  */
 export type NameRating = 'secret' | 'mention' | 'doubtful';
 
-/** Every name with a rating has one of these. A search for them keeps long logs fast. */
-export const NAME_STEMS = 'pass|pw|secret|token|key|cred|auth|cookie|pin|otp|sid|sig|session|[cx]srf|jwt|salt|pepper';
+/** Every name with a rating has one of these. A search for them keeps long logs fast, so it skips the `"key"` of every operation. */
+export const NAME_STEMS = 'pass|pw|secret|token|key(?<!"key(?="))|cred|auth|cookie|pin|otp|sid|sig|session|[cx]srf|jwt|salt|pepper';
 
 /** These count even if they are run together with another word, as in `csrfmiddlewaretoken`. */
 const longWords = [
@@ -59,6 +59,12 @@ export function isSecretField(name: string, value: string): boolean {
   return rating === 'secret' || (rating !== undefined && !/\s/.test(value) && looksGenerated(value));
 }
 
+/** A fencing token is evidence, a number for a salt is its length, and a compaction counts its passes. */
+export function isCounter(name: string, value: string): boolean {
+  if (/^token$|fenc/i.test(name)) return /^\d+\b/.test(value);
+  return /token|salt/i.test(name) ? /^\d{1,7}\b/.test(value) : /^pass$/i.test(name) && /^\d{1,3}\b/.test(value);
+}
+
 function splitNameWords(name: string): string[] {
   const words = name.replace(/%5[BD]/gi, ' ').match(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g) ?? [];
   return words.map((word) => word.toLowerCase());
@@ -78,7 +84,11 @@ export function looksGenerated(value: string): boolean {
   return value.split(/[^A-Za-z\d]+/).some((part) => part.length >= GENERATED_CHARS_MIN && !isReadable(part));
 }
 
+/** An id or an address, which programs print as a number of up to 64 bits. */
+const hexNumber = /^0x[\da-f]{1,16}$/i;
+
 function isReadable(part: string): boolean {
+  if (hexNumber.test(part)) return true;
   return part.length <= READABLE_CHARS_MAX && readablePart.test(part) && part.length >= splitNameWords(part).length * LETTERS_PER_WORD_MIN;
 }
 
