@@ -97,9 +97,9 @@ export function openRun(dir: string, parsePlan: PlanParser): RunReader {
 /** What a reader may read, and no command can make again. */
 function recordedFiles(folder: string): string[] {
   const names = Object.values(runFiles).filter((name) => name !== runFiles.report);
-  const traces = listFilesWithEnding(join(folder, runFiles.trace), '.jsonl');
+  const traces = listFilesWithEnding(storedPath(folder, runFiles.trace), '.jsonl');
   const logs = listFilesWithEnding(join(folder, runFiles.logs), '.log');
-  return [...names.map((name) => join(folder, name)), ...[...traces, ...logs].map(({ path }) => path)];
+  return [...names.map((name) => storedPath(folder, name)), ...[...traces, ...logs].map(({ path }) => path)];
 }
 
 function readPlanText(folder: string, planFile: string): string {
