@@ -266,6 +266,8 @@ const forms: readonly Form[] = [
   // The password and the user of a URL.
   { sign: /@/, pattern: /(:\/\/[^\s:/@]{0,200}:)([^\s/"']+)(?=@)/g, rating: 'secret' },
   { sign: /@/, pattern: /(:\/\/[^\s:/@]{0,200}:)([^\s/]{1,400})(?=@)/g, rating: 'secret', kind: 'message' },
+  // A password in base64 may have a slash that nobody has escaped. A port or a placeholder before a path is none.
+  { sign: /@/, pattern: /(:\/\/[\w.%+-]{1,200}:)(?!\d+[/?#]|[{$])([^\s"'@]{1,400})(?=@[\w{])/g, rating: 'secret' },
   // A finding may have cut the quotation of a URL or of a JSON Web Token before the part that gives it away.
   { sign: /…|\.\.\./, pattern: /(:\/\/[\w.%+-]{0,200}:)(?!\d*[….])([^\s/"'@…]{1,400})(?=…|\.\.\.)/g, rating: 'secret', kind: 'log' },
   { sign: /eyJ/, pattern: /((?<![\w-]))(eyJ[\w-]+\.?[\w-]*)(?=…|\.\.\.)/g, rating: 'secret', kind: 'log' },

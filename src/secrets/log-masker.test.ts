@@ -36,6 +36,7 @@ it.each([
   'give --env TOKEN=VALUE',
   'services.api.env.DB_PASSWORD: expected a string, got a list',
   'password authentication failed for user "app"',
+  'GET http://n1:8001/users/a@example.test and http://api:{port}/a@b',
   'connecting to http://n1:8001... and postgres://app@db:5432/shop',
   '\u001b[32msession opened\u001b[0m',
   "write headers: { authorization: 'Bearer {token}' } and capture: { token: $.token }",
@@ -53,6 +54,7 @@ it.each([
   ['sent header authorization: Negotiate x7Kq92mZp0', 'sent header authorization: REDACTED'],
   ['Cookie: theme=x7Kq92mZp0; sid=abc', 'Cookie: REDACTED'],
   ['listed 1 row: (id 7, password "hunter2")', 'listed 1 row: (id 7, password "REDACTED")'],
+  ['cannot reach postgres://app:x7/Kq+92@db/shop', 'cannot reach postgres://app:REDACTED@db/shop'],
   ['n1 answered "postgres://app:x7Kq92…', 'n1 answered "postgres://app:REDACTED…'],
   ['secret: abc FAULTLINE_ALWAYS has a pin: false pin=1234', 'secret: REDACTED FAULTLINE_ALWAYS has a pin: false pin=REDACTED'],
 ])('masks only the secret in %j', (text, masked) => {

@@ -64,7 +64,7 @@ export function maskLines(text: string, maskLine: (line: string) => string): str
 }
 
 function isPartOfKey(run: string, line: string): boolean {
-  if (run.length >= KEY_LINE_CHARS_MIN) return true;
+  if (run.length >= KEY_LINE_CHARS_MIN || run.endsWith('==')) return true;
   return run.length % 4 === 0 && (looksGenerated(run) || run.endsWith('=') || run === line.trim());
 }
 

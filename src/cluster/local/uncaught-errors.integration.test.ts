@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { debianPython, hasProgram } from '../../../nodes/test-support/programs.ts';
 import { makeFolder } from '../../../test/support/resources.ts';
 import { readSourceFile } from './error-handlers.ts';
-import { uncaughtErrorIn } from './uncaught-errors.ts';
+import { fatalErrorIn, uncaughtErrorIn } from './uncaught-errors.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -267,4 +267,29 @@ describe.skipIf(!hasProgram('javac'))('Java', () => {
     ['outlives a thread', undefined],
     ['prints the stack', undefined],
   ])('%s', (mode, expected) => expectJudged(['java', '-cp', '.', 'Program', mode], expected));
+});
+
+describe.skipIf(!hasProgram(debianPython))('a Python program that is asked to stop', () => {
+  const withHandler = (handler: string) => `
+import asyncio, os, signal
+async def main():
+    loop = asyncio.get_running_loop()
+    server = await asyncio.start_server(lambda reader, writer: None, '127.0.0.1', 0)
+    loop.add_signal_handler(signal.SIGTERM, ${handler})
+    loop.call_soon(os.kill, os.getpid(), signal.SIGTERM)
+    await server.serve_forever()
+asyncio.run(main())`;
+  const interrupted = 'os.kill(os.getpid(), signal.SIGINT); time.sleep(9)';
+
+  it.each<Script>([
+    ['closes its server', withHandler('server.close'), undefined],
+    ['stops its loop', withHandler('loop.stop'), undefined],
+    ['has no handler', `import os, signal, time\n${interrupted}`, undefined],
+    ['fails in its clean-up', `import os, signal, time\ntry:\n    ${interrupted}\nfinally:\n    None.close()`, 'certain'],
+  ])('%s', (_, source, expected) => {
+    writeFileSync(join(folder.path, 'stops.py'), `${source}\n`);
+    const { lines, readSource } = outputOf('sh', '-c', `${debianPython} stops.py; exit 1`);
+    expect(lines.join('\n')).toContain('Traceback');
+    expect(fatalErrorIn(lines, readSource), lines.join('\n')).toBe(expected);
+  });
 });

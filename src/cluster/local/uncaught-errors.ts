@@ -51,8 +51,9 @@ export function uncaughtErrorIn({ lines: whole, recentCount, exitCode, readSourc
 
 /** The exit codes with which runtimes end after an uncaught error. */
 const UNCAUGHT_EXIT_CODES = [1, 2, 101];
-/** Python and Ruby turn a signal into an exception. */
-const signalException = /^KeyboardInterrupt\b|\((?:Interrupt|SignalException)\)$/;
+/** Python and Ruby turn a signal into an exception. So does asyncio, if the handler of a signal cancels the main task or stops the loop. */
+const signalException =
+  /^(?:KeyboardInterrupt|asyncio\.exceptions\.CancelledError|RuntimeError: Event loop stopped before)\b|\((?:Interrupt|SignalException)\)$/;
 
 /**
  * Whether these lines, which were written around the end of a process, have its runtime's report of a fatal error. A report that a signal

@@ -112,7 +112,10 @@ function findingOf(crash: ProcessCrash, laterCount: number, history: History): F
 function classify({ node, how, stopSignal }: ProcessCrash, isLast: boolean): { readonly rule: string; readonly circumstance: string } {
   if (stopSignal !== undefined) {
     const asked = `${node} had got ${stopSignal} ${isLast ? 'at the end of the run' : 'for a restart'}.`;
-    return { rule: 'died-in-stop', circumstance: `${asked} It may then exit with any status, but must not crash.` };
+    return {
+      rule: 'died-in-stop',
+      circumstance: `${asked} It may then exit with any status, but not by the signal of a crash, nor of an uncaught error.`,
+    };
   }
   if (how !== undefined) return { rule: 'node-died', circumstance: `The clients had just left, and nothing had stopped ${node} yet.` };
   const seen = `A process below the command of ${node} has ended, and the log has its runtime's report of a fatal error.`;

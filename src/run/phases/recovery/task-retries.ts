@@ -75,9 +75,10 @@ function* retry(run: Run, task: AskedTask): Task<FailedTask[]> {
   const waitedMs = deadline.elapsedMs();
   const stateOf = yield* judge(run, task, [...errors.keys()]);
   const failingSinceMs = [...task.nodes.values()].flatMap((record) => record.failingSinceMs ?? []);
-  return [...errors].map(([node, { message }]) => {
+  return [...errors].map(([node, { message, cause }]) => {
     const when = { fromMs: task.nodes.get(node)?.failingSinceMs ?? Math.max(...failingSinceMs), toMs: clock.now() };
-    return { kind: task.kind, node, error: brief(message, ERROR_CHARS_MAX), attemptCount, waitedMs, when, state: stateOf(node) };
+    const error = brief(typeof cause === 'string' ? cause : message, ERROR_CHARS_MAX);
+    return { kind: task.kind, node, error, attemptCount, waitedMs, when, state: stateOf(node) };
   });
 }
 

@@ -34,11 +34,11 @@ export function recoveryFindings(
   const blamed = failed.filter(({ node }) => !nodesNeededBy(plan.system, node).flat().some(hasFailed));
   const proven = blamed.filter((each) => rules.isProof(each));
   const firstOfEachNode = proven.filter(({ node }, i) => proven.findIndex((other) => other.node === node) === i);
+  const advice = '. If the application means that, list it under `refused`';
   const unproven = blamed.find((each) => !rules.isProof(each));
   return {
     findings: firstOfEachNode.map((each) => toFinding(each, plan, rules)),
-    doubt:
-      unproven && `after the faults, ${describeProbe(unproven, plan, rules)}. If the application means that, list it under \`refused\``,
+    doubt: unproven && `after the faults, ${describeProbe(unproven, plan, rules)}${unproven.errors.includes('assertion') ? '' : advice}`,
   };
 }
 
