@@ -121,7 +121,7 @@ describe('a guarded system', () => {
       { readStatus: () => ({ term: 3 }) as never },
       (system) => system.readStatus?.({}),
       undefined,
-      'term: expected no field of this name; an observation has role, leads, epoch, progress, state, atomic, halted, voters, hasReplica, installedSnapshots, groups',
+      'term: expected no field of this name; an observation has role, leads, epoch, progress, state, atomic, halted, voters, hasReplica, canLead, installedSnapshots, groups',
     ],
     [
       'client',

@@ -189,7 +189,8 @@ export class BaselineComparison {
       const stored = measuredOf(baseline?.[figure.key]);
       // A figure that neither side has (a suite without faults has no recovery) is not compared, unless the suite names it.
       // Whether a run has enough operations for a percentile may be a matter of luck, so that one needs both sides.
-      const hasFigures = figure.key === 'p99Ms' ? measured.length > 0 && stored.length > 0 : measured.length + stored.length > 0;
+      const needsBoth = figure.key === 'p99Ms' && this.#runs.some(({ figures }) => (figures.settledCount ?? 0) > 0);
+      const hasFigures = needsBoth ? measured.length > 0 && stored.length > 0 : measured.length + stored.length > 0;
       const isCompared = hasFigures || baseline === undefined || this.#limit.named.includes(figure.ratio);
       return isCompared ? [this.#undecidedIfOld(this.#compare(figure, measured, stored))] : [];
     });

@@ -10,7 +10,7 @@ const load = () => new TestHistory().phase(0, 'set-up').phase(1000, 'safety').ph
 describe('the figures of a run', () => {
   it('are measured in the load phase only', () => {
     const history = load().operation('put', 500, 900).operation('put', 2000, 2010).operation('get', 11_000, 14_000);
-    expect(measure(history)).toMatchObject({ okCount: 1, p99Ms: 10 });
+    expect(measure(history)).toMatchObject({ okCount: 1, settledCount: 1, overallP99Ms: 10 });
   });
 
   it('are measured until the majority phase begins', () => {
@@ -20,7 +20,7 @@ describe('the figures of a run', () => {
       .phase(2000, 'heal')
       .operation('put', 10, 20)
       .operation('put', 1100, 1900);
-    expect(measure(history)).toMatchObject({ okCount: 1, p99Ms: 10 });
+    expect(measure(history)).toMatchObject({ okCount: 1, settledCount: 1, overallP99Ms: 10 });
   });
 
   it('count an operation that the system refused for its data as answered, but no other failure', () => {
@@ -34,7 +34,7 @@ describe('the figures of a run', () => {
       .operation('put', 2600, 3600, 'info', 'timeout')
       .operation('put', 2700)
       .operation('put', 5000, 5010);
-    expect(measure(history).duringFaults).toEqual({ answered: 3, asked: 7, p99Ms: 10 });
+    expect(measure(history).duringFaults).toEqual({ answered: 3, asked: 7, p99Ms: null, p99AtLeastMs: 10 });
   });
 
   it('ignore faults that were idle or missing', () => {
@@ -65,7 +65,26 @@ describe('latency', () => {
       .operation('get', 3010, 3200) // Before the first write after it.
       .operation('put', 3020, 3500)
       .operation('get', 3600, 3620);
-    expect(measure(history)).toMatchObject({ p99Ms: 20, duringFaults: { p99Ms: 480 } });
+    // Of so few, the second slowest shows: 10 and 20 ms outside, and 410 and 480 ms at the top of the others.
+    expect(measure(history)).toMatchObject({ settledCount: 2, p99AtLeastMs: 10, duringFaults: { p99AtLeastMs: 410 } });
+  });
+
+  it('is the only figure that counts the calm end of a load', () => {
+    const history = load().fault('f1', 2000, 3000).operation('put', 1500, 1510).operation('put', 2900, 4500).operation('put', 5000, 5010);
+    const service = { excuses: {}, isDeclined: () => false, unsentCount: undefined, calmFromMs: 4000 };
+    const figures = measureRun({
+      history: history.operation('put', 6000, 6010).sorted(),
+      faults: [faultReport('f1')],
+      results: {},
+      ratePerSecond: 1,
+      service,
+    });
+    expect(figures).toMatchObject({
+      settledCount: 2,
+      okCount: 2,
+      downtime: { ms: 1100 },
+      recovery: { count: 0, cutShort: { longestMs: 1000 } },
+    });
   });
 
   it('has one lower quartile for reads and writes, with and without faults', () => {
@@ -78,7 +97,7 @@ describe('latency', () => {
 
   it('has no lower quartile for a closed loop, where each operation waits for the previous one', () => {
     const history = load().operation('get', 2000, 2010).sorted();
-    expect(measureRun({ history, faults: [], results: {}, ratePerSecond: 0 })).toMatchObject({ latencyMs: null, p99Ms: 10 });
+    expect(measureRun({ history, faults: [], results: {}, ratePerSecond: 0 })).toMatchObject({ latencyMs: null, overallP99Ms: 10 });
   });
 });
 
@@ -118,7 +137,8 @@ describe('a harness that was late', () => {
       .operation('put', 3501, 3511);
     expect(measure(history)).toMatchObject({
       okCount: 2,
-      duringFaults: { answered: 1, asked: 1, p99Ms: 10 },
+      overallP99Ms: 10,
+      duringFaults: { answered: 1, asked: 1 },
       lag: { ms: 500, operations: 3 },
     });
   });

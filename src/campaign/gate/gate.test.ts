@@ -461,6 +461,7 @@ describe('a baseline', () => {
     const noRecovery = { recovery: { ...goodFigures.recovery, longestMs: null } };
     expect(limit(compareWith(without(noRecovery), [withFigures(1, {})]), 'baseline-recovery')?.state).toBe('unmeasured');
     expect(limit(compare({ p99Ms: null }), 'baseline-p99')?.state).toBe('unmeasured');
+    expect(limit(compare({ p99Ms: null, settledCount: 99 }), 'baseline-p99')).toBeUndefined();
     const neither = compareWith(without(noRecovery), [withFigures(1, noRecovery)]);
     expect([limit(neither, 'baseline-recovery'), neither.outcome]).toEqual([undefined, 'pass']);
     // The suite names this figure, so it is required.

@@ -58,6 +58,8 @@ interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'>, PlannedViewOpt
 }
 
 export class RunFaults {
+  /** Set if the load has gone on only for the latency outside faults. */
+  calmFromMs: Ms | undefined;
   readonly #options: RunFaultsOptions;
   readonly #runner: ScenarioRunner;
   readonly #executor: Executor;
@@ -209,18 +211,19 @@ export class RunFaults {
     // On a slow machine, the time limit may pass before the wanted number of operations has succeeded.
     const { minOk = 0 } = plan.limits;
     yield* waitFor(() => counts.okInLoad >= minOk || isDecided(), LOAD_EXTENSION);
-    this.#waitsFor = 'to measure the latency without faults';
-    if (plan.limits.endsCalmly === true) yield* this.#endCalmly();
     this.#waitsFor = 'to send all operations';
     yield* this.#finishScript();
+    this.#waitsFor = 'to measure the latency without faults';
+    if (plan.limits.endsCalmly === true && requiredScriptOf(plan) === undefined) yield* this.#endCalmly();
   }
 
   /** One fault follows another so closely that only quick operations fit between them, which would flatter a slow system. */
   *#endCalmly(): Script {
-    const { counts, decisions, nemesis, isDecided } = this.#options;
+    const { counts, decisions, nemesis, clock, isDecided } = this.#options;
     const active = nemesis.reports().filter(({ beganAtMs, endedAtMs }) => beganAtMs !== undefined && endedAtMs === undefined);
     const hasLastingFault = decisions.toPlan().faults.some(({ id, forMs }) => forMs === undefined && active.some((each) => each.id === id));
     if (hasLastingFault || this.isStuck) return;
+    this.calmFromMs = clock.now();
     yield* waitFor(() => (counts.okSinceFault ?? 0) >= CALM_OPERATIONS || isDecided(), CALM_END);
   }
 

@@ -5,7 +5,7 @@ import type { MajorityResult } from './majority-check.ts';
 import type { Convergence } from './recovery/convergence.ts';
 import type { NodeAnswers } from './recovery/final-reads.ts';
 import type { StuckNode } from './recovery/stuck-nodes.ts';
-import type { FailedTask } from './recovery/task-retries.ts';
+import type { FailedTask } from './recovery/task-findings.ts';
 import type { Probed } from './recovery/write-probes.ts';
 
 /** What the phases after the load have shown so far. A field is absent if its phase did not begin or did not finish. */

@@ -23,7 +23,7 @@ import type { Divergence, LivenessEvidence } from './evidence.ts';
 import { isFinding, type LateEvidence } from './late-starts.ts';
 import type { MajorityResult } from './majority-check.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './recovery/final-reads.ts';
-import { doubtAboutTasks, failedTaskFindings, remarksOnTasks } from './recovery/task-retries.ts';
+import { doubtAboutTasks, failedTaskFindings, remarksOnTasks } from './recovery/task-findings.ts';
 import { recoveryFindings } from './recovery/write-findings.ts';
 import {
   answersIn,

@@ -41,7 +41,7 @@ import { Outages } from './outages.ts';
 import { awaitConvergence, type Convergence, convergenceBound, timeoutFactorOf } from './recovery/convergence.ts';
 import { ConvergenceWrites } from './recovery/convergence-writes.ts';
 import { KnownHangs } from './recovery/known-hangs.ts';
-import type { FailedTask } from './recovery/task-retries.ts';
+import type { FailedTask } from './recovery/task-findings.ts';
 import { type Probed, type ProbeRules, WriteProbes } from './recovery/write-probes.ts';
 import { askNodes, awaitHealth, silentNodes } from './statuses.ts';
 

@@ -92,6 +92,7 @@ export function recordService(run: Run, load: LoadPhase, faults: readonly FaultR
       ofHarness: [...timesWithoutLoad(plan, ofLoad), ...load.faults.busySpans],
     },
     settling: { scenarios: load.faults.scenarioSpans, electedAtMs: run.watch.electedAtMs, withinMs: plan.phases.convergenceMs },
+    calmFromMs: load.faults.calmFromMs,
     lookups: workload.lookups,
     isDeclined: (f, error) => error !== 'not-leader' && activity.isOwnRefusal(f, error),
     unsentCount: hasRate ? Math.round(threads.reduce((sum, thread) => sum + thread.unsentCount, 0)) : undefined,

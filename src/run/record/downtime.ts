@@ -50,7 +50,12 @@ export interface Outage extends Span {
 }
 
 /** The outages of the load, in order. Each wait for a write is one, however short. So there is none only if no write was sent. */
-export function findOutages(history: Iterable<HistoryEvent>, rules: WriteRules, excuses: Excuses): Outage[] {
+export function findOutages(
+  history: Iterable<HistoryEvent>,
+  rules: WriteRules,
+  excuses: Excuses,
+  untilMs: Ms = Number.POSITIVE_INFINITY,
+): Outage[] {
   const excused = withoutOverlaps(Object.values(excuses).flat());
   const outages: Outage[] = [];
   const waiting = new Set<number>();
@@ -58,7 +63,8 @@ export function findOutages(history: Iterable<HistoryEvent>, rules: WriteRules, 
   let isLoaded = false;
   let nowMs = 0;
   for (const event of history) {
-    nowMs = event.time / 1e6;
+    nowMs = Math.min(event.time / 1e6, untilMs);
+    if (event.time / 1e6 > untilMs) break;
     if (isClientEvent(event)) {
       if (isLoaded && !isReadBack(event)) client(event);
       continue;

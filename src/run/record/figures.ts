@@ -42,6 +42,8 @@ export interface ServiceRecord extends Pick<WriteRules, 'isDeclined'> {
   readonly excuses: Excuses;
   readonly unsentCount: number | undefined;
   readonly settling?: Settling;
+  /** When the load would have ended, had it not gone on for the latency outside faults. The other figures end there. */
+  readonly calmFromMs?: Ms | undefined;
   /** As in `Workload`. */
   readonly lookups?: readonly string[] | undefined;
 }
@@ -69,11 +71,13 @@ export interface MeasuredRun {
  */
 export function measureRun(run: MeasuredRun): RunFigures {
   const { results, ratePerSecond } = run;
-  const load = readLoad(run);
+  const { calmFromMs } = run.service ?? {};
+  const load = readLoad(run, calmFromMs);
   const { okCount, laggedCount, asked, answered, outside, during } = measureOperations(load, run);
   const reads = [outside.reads, during.reads];
   const writes = [outside.writes, during.writes];
-  const { count: settledCount, ...settled } = percentilesOf([outside.reads, outside.writes]);
+  const withCalmEnd = calmFromMs === undefined ? outside : measureOperations(readLoad(run), run).outside;
+  const { count: settledCount, ...settled } = percentilesOf([withCalmEnd.reads, withCalmEnd.writes]);
   const { p99Ms, p99AtLeastMs } = percentilesOf([during.reads, during.writes]);
   return {
     okCount,
@@ -145,7 +149,8 @@ function measureService(run: MeasuredRun, load: Load): Pick<RunFigures, 'recover
 
   const excuses = { ...service.excuses, ofHarness: [...(service.excuses.ofHarness ?? []), ...load.lags] };
   const { lookups = [], isDeclined } = service;
-  const outages = findOutages(history, { isWrite: (f, value) => isWrite(run, f, value) && !lookups.includes(f), isDeclined }, excuses);
+  const rules: WriteRules = { isWrite: (f, value) => isWrite(run, f, value) && !lookups.includes(f), isDeclined };
+  const outages = findOutages(history, rules, excuses, service.calmFromMs);
   const ofScenario = ({ scenario, place, spans }: ScenarioResult): ScenarioFigures => {
     const outage = longestOutageIn(outages, spans);
     const own = recoveries.filter(({ fromMs }) => spans.some((span) => span.fromMs <= fromMs && fromMs <= span.toMs));
@@ -191,7 +196,7 @@ interface Load {
   readonly lags: readonly Span[];
 }
 
-function readLoad(run: MeasuredRun): Load {
+function readLoad(run: MeasuredRun, untilMs: Ms = Number.POSITIVE_INFINITY): Load {
   const { history, faults, background } = run;
   const atWork = new Set(faults.filter(hadEffect).map(({ id }) => id));
   const operations = new LoadOperations();
@@ -205,6 +210,7 @@ function readLoad(run: MeasuredRun): Load {
   let nowMs = 0;
   for (const event of history) {
     nowMs = event.time / 1e6;
+    if (nowMs > untilMs) endedMs ??= untilMs;
     if (isReadBack(event)) continue;
     if (isClientEvent(event)) client(event);
     else {

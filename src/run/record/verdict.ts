@@ -205,11 +205,11 @@ function figuresOf(input: VerdictInput, results: VerdictInput['results']): RunFi
   };
 }
 
-/** The figures that need more than the files of a run. */
+/** The figures of the load need more than the files of a run. */
 function retainedFigures(earlier: RunFigures | undefined): Partial<RunFigures> {
   if (earlier?.downtime === undefined) return {};
-  const { recovery, downtime, duringFaults, p99Ms, p50Ms, p99AtLeastMs, settledCount, scenarios, unsentCount } = earlier;
-  return { recovery, downtime, duringFaults, p99Ms, ...defined({ p50Ms, p99AtLeastMs, settledCount, scenarios, unsentCount }) };
+  const { rules: _rules, ofCheckers: _ofCheckers, ...ofLoad } = earlier;
+  return ofLoad;
 }
 
 /** The JSON document for several runs. `unfinished`: outcomes for planned runs that were not carried out. */

@@ -75,7 +75,10 @@ it.each([
   ['{ invariant: copeid, reason: r }', 'did you mean "copied"'],
   ['{ anomaly: duplicate rite, reason: r }', 'did you mean "duplicate write"'],
   ['{ checker: invariant, reason: r }', 'did you mean "invariants"'],
-  ['{ checker: crashes, rule: effect-repeated, reason: r }', 'expected one of node-died, log-pattern'],
+  [
+    '{ checker: crashes, rule: effect-repeated, reason: r }',
+    'expected one of node-died, died-in-stop, process-died, log-pattern, sanitizer-report',
+  ],
   ['{ service: database, reason: r }', 'expected one of source, copier'],
   ['{ anomalie: lost write, invariant: copied, reason: r }', 'anomalie'],
   ['{ reason: everything }', 'would accept every finding'],
