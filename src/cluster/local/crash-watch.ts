@@ -14,7 +14,7 @@ const REPORT_LEAD_MS: Ms = 1000;
 /** A process may have begun its report this long before it got the stop signal. */
 const STOP_LEAD_MS: Ms = 50;
 
-export type SeenCrash = Omit<ProcessCrash, 'node' | 'boot'>;
+type SeenCrash = Omit<ProcessCrash, 'node' | 'boot'>;
 
 interface CrashWatchOptions {
   readonly process: NodePrograms;

@@ -72,7 +72,7 @@ export interface NodeProcess {
 }
 
 /** What the log says about a process that has ended meanwhile: see `fatalErrorIn`. */
-export interface RecentOutput {
+interface RecentOutput {
   uncaught(exitCode?: number): UncaughtError | undefined;
   hasAskedDump(): boolean;
   explain(): LogExplanation;
